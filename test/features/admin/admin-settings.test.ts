@@ -126,6 +126,89 @@ describe("ifNotExists", () => {
     await expect(admin.createQueue({ ...queue, ...named })).rejects.toMatchObject(refusal(text));
   });
 
+  it("refuses a retention that a topic has never had", async () => {
+    await admin.createTopic({ name: "visits" });
+    await admin.createTopic({ name: "protected", deletionProtection: true });
+    for (const name of ["visits", "protected"]) {
+      const call = admin.createTopic({
+        name,
+        config: { "retention.ms": 7_000 },
+        ifNotExists: true,
+      });
+      await expect(call).rejects.toMatchObject(refusal(/retention.ms is -1, not 7000/));
+    }
+  });
+
+  it("starts each version that once fitted a topic, and refuses a new value", async () => {
+    const name = "tuned";
+    const start = (ms: number) =>
+      admin.createTopic({
+        name,
+        config: { "retention.ms": ms },
+        keyIndex: false,
+        ifNotExists: true,
+      });
+    await start(7_000);
+    for (const ms of ["9000", "-1", "3000"]) {
+      await admin.alterConfig(name, { set: { "retention.ms": ms, "index.keys": "true" } });
+      await start(7_000);
+    }
+    for (const ms of [8_000, 9_000, -1]) await start(ms);
+    expect(warnings.at(-1)).toMatch(
+      /tuned keeps its present settings: retention.ms is 3000, not -1/,
+    );
+    expect(await ownSettings(name)).toMatchObject({ "retention.ms": "3000" });
+    await expect(start(10_000)).rejects.toMatchObject(
+      refusal(/: retention.ms is 3000, not 10000\./),
+    );
+  });
+
+  it("starts each version that once fitted a queue, however often that has changed", async () => {
+    const name = "mail";
+    const start = (attempts: number) =>
+      admin.createQueue({ name, retry: { attempts }, ifNotExists: true });
+    await start(3);
+    for (const attempts of [10, 4]) await admin.alterQueue(name, { attempts });
+    for (const attempts of [3, 10, 4]) await start(attempts);
+    await expect(start(7)).rejects.toMatchObject(refusal(/attempts is 4, not 7/));
+    for (let attempts = 20; attempts < 60; attempts++) await admin.alterQueue(name, { attempts });
+    for (const attempts of [3, 40]) expect(await start(attempts)).toMatchObject({ attempts: 59 });
+  });
+
+  it("neither refuses nor undoes what an operator has turned off", async () => {
+    const name = "lifted";
+    const wanted = {
+      name,
+      partitions: 1,
+      removeDone: true,
+      holdsRecords: true,
+      keepResultsMs: 9_000,
+      keepDeadMs: Infinity,
+      deduplication: true,
+      deletionProtection: true,
+      ifNotExists: true,
+    };
+    await admin.createQueue(wanted);
+    for (const setting of ["deletion.protection", "message.id.window.ms"])
+      await admin.alterConfig(name, { reset: [setting] });
+    const off = { removeDone: false, holdsRecords: false, keepResultsMs: null, keepDeadMs: 1_000 };
+    await admin.alterQueue(name, off);
+    await admin.addPartitions(name, 2);
+    const before = await ownSettings(name);
+    expect(await admin.createQueue(wanted)).toMatchObject({ isNew: false, removeDone: false });
+    expect(await ownSettings(name)).toEqual(before);
+  });
+
+  it("creates queues after the topic's producer has started, in any order", async () => {
+    const topic = "early";
+    await admin.createTopic({ name: topic });
+    await log.producer().send({ topic, value: 1 });
+    for (const name of ["invoicing", "shipping"]) {
+      await admin.createQueue({ name, topic, ifNotExists: true });
+      expect(await log.queue({ name }).counts()).toMatchObject({ waiting: 1 });
+    }
+  });
+
   it("does not find a queue on another topic", async () => {
     await expect(admin.createQueue({ ...queue, topic: "other" })).rejects.toThrow(
       "on another topic",
@@ -147,7 +230,7 @@ describe("ifNotExists", () => {
   });
 });
 
-it("a new queue needs a start while its topic has records", async () => {
+it("a new queue needs a start while its topic has the records of a deleted one", async () => {
   const name = "recreated";
   await admin.createQueue({ name });
   await log.queue({ name }).add({ value: 1 });

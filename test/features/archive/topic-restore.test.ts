@@ -298,6 +298,7 @@ test("a queue comes back with its settings, its schedules and exactly its open j
   });
   for (const job of jobs) await queue.wait(job);
   await failing.close();
+  await admin.alterQueue(name, { attempts: 2 });
   await queue.add({ key: "open", value: "1" });
   const atMs = await planned(topic, "mailer is restored: 2 jobs to run, 1 dead job, 1 schedule");
   expect(await expectDone("mails --as mails-copy")).toContain("a copy gets no queues");

@@ -78,7 +78,7 @@ interface CreateOptions extends QueueNameOptions, DryRunFlag {
 function addCreate(queue: Command, context: CliContext): void {
   const from = new Option(
     "--from <where>",
-    "where the queue starts, required if the topic has records; end skips them",
+    "where the queue starts; end skips the topic's records (default: start)",
   );
   const create = withClusterOption(queue.command("create <queue>"))
     .description("Creates a queue, and also its topic if that does not exist.")

@@ -57,8 +57,9 @@ export interface NewTopic extends DryRunOptions {
   readonly deletionProtection?: boolean | undefined;
   /**
    * Returns an existing topic of this name unchanged, instead of rejecting with
-   * TOPIC_ALREADY_EXISTS. If the topic lacks something that this call names and that decides
-   * results, the call rejects with INVALID_CONFIG. Sizes and replicas may differ. Default: false.
+   * TOPIC_ALREADY_EXISTS. If the topic has never had something that this call names and that
+   * decides results, the call rejects with INVALID_CONFIG. Sizes and replicas may differ.
+   * Default: false.
    */
   readonly ifNotExists?: boolean;
 }

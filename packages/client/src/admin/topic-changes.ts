@@ -16,7 +16,7 @@ import type {
   UndeletedTopic,
 } from "./admin-types.ts";
 import { topicDescription } from "./describe.ts";
-import { compareTopic, refuseDifferences } from "./existing-settings.ts";
+import { checkDifferences, compareTopic, type FoundTopic } from "./existing-settings.ts";
 import { NEW_TOPIC_OPTIONS } from "./new-topic-options.ts";
 import { warnOfRisks } from "./setting-warnings.ts";
 import { newTopicSettings, type SettingEntry } from "./topic-settings.ts";
@@ -29,7 +29,17 @@ export async function askForTopic(
   name: string,
   signal: AbortSignal | undefined,
 ): Promise<TopicDescription> {
-  return topicDescription((await call(cluster, "describeTopic", { name }, signal)).topic);
+  return (await findTopic(cluster, name, signal)).topic;
+}
+
+/** Asks any broker for a topic's description, and for the earlier values of its settings. */
+export async function findTopic(
+  cluster: Cluster,
+  name: string,
+  signal: AbortSignal | undefined,
+): Promise<FoundTopic> {
+  const { topic } = await call(cluster, "describeTopic", { name }, signal);
+  return { topic: topicDescription(topic), history: topic?.settingHistory ?? null };
 }
 
 /** Creates a topic, or finds it with `ifNotExists`. */
@@ -62,9 +72,9 @@ export async function createTopic(
     if (!isThere || wanted.ifNotExists !== true) throw error;
     // Another client may have created it just now, so this waits until a broker knows the topic.
     await cluster.topic(name, signal);
-    const found = await askForTopic(cluster, name, signal);
-    if (!isCopy) refuseDifferences(`topic ${name}`, compareTopic(wanted, found));
-    return { ...found, isNew: false };
+    const found = await findTopic(cluster, name, signal);
+    if (!isCopy) checkDifferences(logger, `topic ${name}`, compareTopic(wanted, found));
+    return { ...found.topic, isNew: false };
   }
 }
 

@@ -595,8 +595,8 @@ export class Admin {
    * Creates a queue, and also its topic if that is missing. If the queue exists, the call rejects
    * with QUEUE_ALREADY_EXISTS, or with `ifNotExists` returns the existing queue.
    *
-   * If the topic already has records, a new queue needs `from`, or the call rejects with
-   * INVALID_CONFIG.
+   * If the topic has records that a deleted queue may have finished, a new queue needs `from`, or
+   * the call rejects with INVALID_CONFIG.
    *
    * @example
    * ```ts

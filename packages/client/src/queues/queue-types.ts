@@ -98,7 +98,7 @@ export interface NewQueue extends QueueSettings, DryRunOptions {
   readonly replicationFactor?: number | undefined;
   /**
    * With "earliest", the topic's existing records become jobs too. With "latest", only new records
-   * do. A new queue needs it if its topic has records. Default: "earliest" on an empty topic.
+   * do. A new queue needs it if the records may be jobs of a deleted queue. Default: "earliest".
    */
   readonly from?: "earliest" | "latest" | undefined;
   /**
@@ -123,14 +123,15 @@ export interface NewQueue extends QueueSettings, DryRunOptions {
    */
   readonly deduplication?: boolean | DeduplicationOptions | undefined;
   /**
-   * Protects the queue's topic against deletion, as in `createTopic`, also if the queue exists.
-   * `false` does not remove a protection that the topic has. Default: false.
+   * Protects the queue's topic against deletion, as in `createTopic`, also if the queue exists,
+   * unless an operator has lifted the protection. `false` does not remove one. Default: false.
    */
   readonly deletionProtection?: boolean | undefined;
   /**
    * Returns an existing queue of this name unchanged, instead of rejecting with
-   * QUEUE_ALREADY_EXISTS. If the queue lacks something that this call names and that decides
-   * results, the call rejects with INVALID_CONFIG. Limits and delays may differ. Default: false.
+   * QUEUE_ALREADY_EXISTS. If the queue has never had something that this call names and that
+   * decides results, the call rejects with INVALID_CONFIG. Limits and delays may differ.
+   * Default: false.
    */
   readonly ifNotExists?: boolean | undefined;
 }

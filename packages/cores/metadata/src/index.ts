@@ -58,6 +58,7 @@ export { type MetadataRecord, metadataRecordShape } from "./core/records.ts";
 export { replayMetadata } from "./core/replay.ts";
 export type { TopicSettingType } from "./core/topic-setting-rule.ts";
 export { metadataFormat, recordsOf } from "./core/snapshot.ts";
+export type { SettingHistory } from "./core/setting-history.ts";
 export { queueValueOf } from "./core/share-group-settings.ts";
 export * from "./core/stored-settings.ts";
 export * from "./core/topic-config.ts";

@@ -35,6 +35,7 @@ export type * from "./gen/schedules.ts";
 export type * from "./gen/record.ts";
 export type * from "./gen/repairs.ts";
 export type * from "./gen/scrub.ts";
+export type * from "./gen/settings.ts";
 export type * from "./gen/streams.ts";
 export type * from "./gen/transactions.ts";
 export { keepAlive } from "./keepalive.ts";

@@ -11,7 +11,7 @@ import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import { takeOptions } from "../../core/options/option-check.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
-import type { MethodRequest } from "../../ports/transport.ts";
+import type { MethodRequest, MethodResponse } from "../../ports/transport.ts";
 import { takeChange, type TakenChange } from "../../admin/admin-call.ts";
 import { ADMIN_OPTIONS } from "../../admin/admin-options.ts";
 import type {
@@ -19,9 +19,14 @@ import type {
   AdminChangeOptions,
   TopicDescription,
 } from "../../admin/admin-types.ts";
-import { comparePartitionCount, refuseDifferences } from "../../admin/existing-settings.ts";
+import {
+  checkDifferences,
+  comparePartitionCount,
+  compareTopic,
+  type FoundTopic,
+} from "../../admin/existing-settings.ts";
 import { warnOfRisks } from "../../admin/setting-warnings.ts";
-import { askForTopic } from "../../admin/topic-changes.ts";
+import { askForTopic, findTopic } from "../../admin/topic-changes.ts";
 import { windowMsOf } from "../../admin/topic-settings.ts";
 import type { Cluster } from "../../connection/cluster.ts";
 import { NEW_QUEUE_OPTIONS, ALTER_QUEUE_OPTIONS, withRetrySettings } from "./new-queue-options.ts";
@@ -35,7 +40,7 @@ import {
 } from "../queue-calls.ts";
 import { refuseUnclearStart } from "./queue-start.ts";
 import {
-  compareDeduplication,
+  awaitsProtection,
   completeTopic,
   hasTopicOptions,
   prepareExistingTopic,
@@ -88,13 +93,16 @@ export class QueueAdmin {
       settings: changesToWire(queue, wanted),
     };
     try {
-      const topic = await this.#topicToCheck(wanted, signal);
-      if (topic !== undefined) {
+      const existing = await this.#topicToCheck(wanted, signal);
+      if (existing !== undefined) {
         // A queue that exists is found here, so a restart depends on no partition's leader.
-        await this.#validate({ createQueue: request }, signal);
-        if (wanted.from === undefined)
-          await refuseUnclearStart(cluster, { name: wanted.name, topic: topic.name }, signal);
-        await prepareExistingTopic(cluster, wanted, topic, { signal, isDryRun });
+        const { hasFormerQueues } = await this.#validate({ createQueue: request }, signal);
+        // Brokers of 0.11.0 do not say whether the topic has had queues.
+        if (wanted.from === undefined && hasFormerQueues !== false) {
+          const place = { name: wanted.name, topic: existing.topic.name };
+          await refuseUnclearStart(cluster, place, signal);
+        }
+        await prepareExistingTopic(cluster, wanted, existing, { signal, isDryRun });
       }
       const response = isDryRun
         ? await this.#validate({ createQueue: request }, signal)
@@ -110,10 +118,7 @@ export class QueueAdmin {
         // The name is taken on another topic than the one that was asked for.
         throw CodedError.is(failure) && failure.code === "QUEUE_NOT_FOUND" ? error : failure;
       });
-      await this.#refuseDifferences(queue, wanted, summaryOf(found), signal);
-      // The instance that has created the queue may not have protected its topic yet.
-      if (!isDryRun && wanted.deletionProtection === true)
-        await completeTopic(cluster, wanted, found.topic, signal);
+      await this.#adopt(queue, wanted, found, { signal, isDryRun });
       return { ...summaryOf(found), isNew: false };
     }
   }
@@ -202,7 +207,7 @@ export class QueueAdmin {
   #validate(
     change: MethodRequest<"QueueService", "validateQueueChange">,
     signal: AbortSignal | undefined,
-  ): Promise<{ readonly queue: WireQueue | null }> {
+  ): Promise<MethodResponse<"QueueService", "validateQueueChange">> {
     return callQueue(this.#cluster, "validateQueueChange", change, signal);
   }
 
@@ -216,31 +221,36 @@ export class QueueAdmin {
   async #topicToCheck(
     wanted: NewQueue,
     signal: AbortSignal | undefined,
-  ): Promise<TopicDescription | undefined> {
+  ): Promise<FoundTopic | undefined> {
     if (wanted.from !== undefined && !hasTopicOptions(wanted)) return undefined;
     try {
-      return await askForTopic(this.#cluster, wanted.topic || wanted.name, signal);
+      return await findTopic(this.#cluster, wanted.topic || wanted.name, signal);
     } catch (error) {
       if (LEFT_TO_CREATION.includes(CodedError.from(error).code)) return undefined;
       throw error;
     }
   }
 
-  async #refuseDifferences(
+  /** Checks that an existing queue and its topic have, or once had, what the call names. */
+  async #adopt(
     given: QueueSettings,
     wanted: NewQueue,
-    found: QueueSummary,
-    signal: AbortSignal | undefined,
+    queue: WireQueue,
+    { signal, isDryRun }: Pick<TakenChange<unknown>, "signal" | "isDryRun">,
   ): Promise<void> {
-    const compared = [
-      comparePartitionCount(wanted.partitions, found.partitionCount),
-      ...compareQueueSettings(given, wanted, found),
-    ];
-    if (wanted.deduplication !== undefined) {
-      const topic = await askForTopic(this.#cluster, found.topic, signal);
-      compared.push(...compareDeduplication(wanted, topic));
+    const cluster = this.#cluster;
+    const { deduplication, removeDone, deletionProtection } = wanted;
+    const needsTopic = (deduplication ?? removeDone) !== undefined || deletionProtection === true;
+    const found = needsTopic ? await findTopic(cluster, queue.topic, signal) : undefined;
+    checkDifferences(cluster.environment.logger, `queue ${queue.name}`, [
+      comparePartitionCount(wanted.partitions, queue.partitionCount),
+      ...compareQueueSettings(given, wanted, queue),
+      ...(found ? compareTopic({ name: queue.topic, deduplication, removeDone }, found) : []),
+    ]);
+    // The instance that has created the queue may not have protected its topic yet.
+    if (!isDryRun && found !== undefined && awaitsProtection(wanted, found)) {
+      await completeTopic(cluster, { name: queue.name, deletionProtection }, queue.topic, signal);
     }
-    refuseDifferences(`queue ${found.name}`, compared);
   }
 
   /** Only warnings need the topic, so a failure to describe it must not fail the call. */

@@ -4,8 +4,8 @@ import type { Cluster } from "../../connection/cluster.ts";
 import { findQueue } from "../queue-calls.ts";
 
 /**
- * Refuses a new queue without `from` on a topic that has records. They may be jobs that a deleted
- * queue has finished, or jobs that wait for their first queue, and only the caller knows which.
+ * Refuses a new queue without `from` if a topic that has had queues still has records. They may be
+ * jobs that a deleted queue has finished, or jobs that wait, and only the caller knows which.
  */
 export async function refuseUnclearStart(
   cluster: Cluster,

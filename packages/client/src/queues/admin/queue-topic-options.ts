@@ -3,10 +3,11 @@ import { CodedError } from "@stratalog/base";
 import type { TakenChange } from "../../admin/admin-call.ts";
 import type { TopicDescription } from "../../admin/admin-types.ts";
 import {
-  type ComparedSetting,
+  checkDifferences,
   compareTopic,
-  refuseDifferences,
+  type FoundTopic,
   settingOf,
+  wasChanged,
 } from "../../admin/existing-settings.ts";
 import { alterConfig, askForTopic } from "../../admin/topic-changes.ts";
 import { windowMsOf } from "../../admin/topic-settings.ts";
@@ -20,12 +21,10 @@ export function hasTopicOptions({ deduplication, deletionProtection }: NewQueue)
   return (windowMsOf(deduplication) ?? 0) > 0 || deletionProtection === true;
 }
 
-/** The deduplication that a call names, beside that of the topic. */
-export function compareDeduplication(
-  { deduplication }: NewQueue,
-  topic: TopicDescription,
-): readonly ComparedSetting[] {
-  return compareTopic({ name: topic.name, deduplication }, topic);
+/** Whether a call asks for a protection that the topic has never had. An operator may lift one. */
+export function awaitsProtection({ deletionProtection }: NewQueue, found: FoundTopic): boolean {
+  if (deletionProtection !== true) return false;
+  return !compareTopic({ name: found.topic.name, deletionProtection }, found).some(wasChanged);
 }
 
 /**
@@ -35,12 +34,15 @@ export function compareDeduplication(
 export async function prepareExistingTopic(
   cluster: Cluster,
   wanted: NewQueue,
-  topic: TopicDescription,
+  found: FoundTopic,
   { signal, isDryRun }: Pick<TakenChange<unknown>, "signal" | "isDryRun">,
 ): Promise<void> {
+  const { topic } = found;
   // Other writers may rely on a window that is already set, so that stays.
-  if (settingOf(topic, WINDOW) !== "0")
-    refuseDifferences(`topic ${topic.name}`, compareDeduplication(wanted, topic));
+  if (settingOf(topic, WINDOW) !== "0") {
+    const compared = compareTopic({ name: topic.name, deduplication: wanted.deduplication }, found);
+    checkDifferences(cluster.environment.logger, `topic ${topic.name}`, compared);
+  }
   const set = missingSettings(wanted, topic);
   if (Object.keys(set).length === 0) return;
   await alterConfig(cluster, topic.name, { set }, { signal, dryRun: true });

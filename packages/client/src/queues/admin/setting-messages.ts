@@ -13,6 +13,7 @@ import type {
   QueueChanges,
   QueueDescription as WireQueue,
 } from "@stratalog/protocol";
+import { NO_PAST, pastOf } from "../../admin/earlier-settings.ts";
 import type { ComparedSetting } from "../../admin/existing-settings.ts";
 import type { NewQueue, QueueSettings, QueueSummary } from "../queue-types.ts";
 
@@ -46,23 +47,26 @@ export function settingsFromWire(queue: WireQueue): Pick<QueueSummary, Option> {
   return settings as Pick<QueueSummary, Option>;
 }
 
-/** The settings that a call names, beside those of the existing queue. */
+/** The settings that a call names, beside those that the existing queue stores itself. */
 export function compareQueueSettings(
   given: QueueSettings,
   checked: NewQueue,
-  found: QueueSummary,
+  queue: WireQueue,
 ): readonly ComparedSetting[] {
+  const found = settingsFromWire(queue);
   const changes = changesToWire(given, checked);
   return QUEUE_SETTINGS.flatMap((setting) => {
     const { option: name, ifExists: rule } = setting;
     const isFixed = setting.kind === "key";
     const wanted = isFixed ? checked[name] : changes[setting.wire];
-    if (wanted === undefined) return [];
+    if (wanted === undefined || setting.stored === "in-topic") return [];
     const advice = isFixed
       ? `create another queue, because ${name} cannot be changed`
       : 'change the queue with alterQueue or "strata queue alter"';
     const texts = { wanted: textOf(setting, wanted), actual: textOf(setting, found[name]) };
-    return [{ name, rule, ...texts, advice }];
+    const past = isFixed ? NO_PAST : pastOf(queue.settingHistory, name, found[name] !== undefined);
+    const values = past.values.map((value) => value || textOf(setting, undefined));
+    return [{ name, rule, ...texts, past: { ...past, values }, advice }];
   });
 }
 

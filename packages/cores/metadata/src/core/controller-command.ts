@@ -79,6 +79,7 @@ import { formClusterShape, handleFormCluster } from "./commands/form-cluster.ts"
 import { handleMigrate, migrateShape } from "./commands/migrate.ts";
 import { handleRaiseFeatureLevel, raiseFeatureLevelShape } from "./commands/raise-feature-level.ts";
 import { handleRegisterBroker, registerBrokerShape } from "./commands/register-broker.ts";
+import { withSettingHistories } from "./commands/remember-settings.ts";
 import { withResultsTopics } from "./commands/results-topics.ts";
 import {
   handleUndeleteTopic,
@@ -231,7 +232,8 @@ export function handleControllerCommand(
   command: ControllerCommand,
   context: ControllerContext,
 ): CommandResult<ControllerResponse> {
-  const result = withResultsTopics(image, decide(image, command, context), context);
+  const decided = withResultsTopics(image, decide(image, command, context), context);
+  const result = withSettingHistories(image, decided);
   // A failed build must turn the key index off again, also on a protected topic.
   if (!result.ok || command.type === "report-key-index") return result;
   const { records } = result;

@@ -35,6 +35,9 @@ export const STORED_LEVEL = {
  */
 const RELEASES: readonly string[] = ["0.11.0", "0.12.0"];
 
+/** From here on topics and queues store the earlier values of their settings. */
+export const SETTING_HISTORY_LEVEL = 12;
+
 /** The levels at which this build serves clients. It migrates a cluster that is below them. */
 export const BUILD_FEATURE_LEVELS: FeatureLevels = {
   min: BASE_LEVEL,

@@ -14,6 +14,7 @@ import type { KeyIndexBuild } from "./key-index-build.ts";
 import type { QueueImage } from "./queue-image.ts";
 import type { ReplicaSet } from "./replica-set.ts";
 import type { TopicSchedules } from "./schedules/topic-schedules.ts";
+import type { SettingHistory } from "./setting-history.ts";
 import type { SettingOwner, StoredSettings } from "./stored-settings.ts";
 import type { TopicConfigOverrides } from "./topic-config.ts";
 
@@ -96,6 +97,8 @@ export interface TopicImage {
   readonly growsWithCluster?: boolean;
   /** Settings that were set; others have their defaults. See `resolveTopicConfig`. */
   readonly config: TopicConfigOverrides;
+  /** Absent for a topic from before level 12, until a setting changes. */
+  readonly settingHistory?: SettingHistory;
   readonly partitions: readonly PartitionImage[];
   /** This and the next are absent until the topic's first queue, or a recovery. */
   readonly queues?: readonly QueueImage[];

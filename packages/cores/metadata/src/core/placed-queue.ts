@@ -1,6 +1,7 @@
 import { PersistentMap } from "@stratalog/base";
 import type { MetadataImage, TopicImage } from "./image.ts";
 import type { QueueImage } from "./queue-image.ts";
+import { formerTopicIds, isRestoring } from "./restored-topics.ts";
 
 /** A queue and its topic. */
 export interface PlacedQueue {
@@ -18,6 +19,13 @@ const queuesByName = PersistentMap.summarizer((topics: Iterable<TopicImage>) => 
 /** The queues of a name. Only joins can give a name a second topic. */
 export function queuesNamed(image: MetadataImage, name: string): readonly PlacedQueue[] {
   return queuesByName(image.topics).flatMap((named) => named.get(name) ?? []);
+}
+
+/** Whether a topic's records may be jobs that a queue has finished which no longer exists. */
+export function hasFormerQueues({ config, queues = [], nextQueueNumber = 1 }: TopicImage): boolean {
+  // A restore leaves out deleted queues, and a copy gets none at all.
+  const isRestored = isRestoring(config) || formerTopicIds(config).length > 0;
+  return isRestored || queues.length < nextQueueNumber - 1;
 }
 
 /** All queues, by name and then by topic. */

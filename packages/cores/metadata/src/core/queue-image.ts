@@ -15,6 +15,7 @@ import {
   type StoredQueueSettings,
 } from "@stratalog/base";
 import { counterShape, uuidShape } from "./fields.ts";
+import { settingHistoryShape } from "./setting-history.ts";
 
 /** Queues of one topic. They share each partition's bounds. */
 export const QUEUES_PER_TOPIC_MAX = 16;
@@ -69,6 +70,8 @@ export const queueImageShape = shape.exact({
   isPaused: shape.flag,
   ...settingShapes(ALWAYS_STORED),
   ...optionalSettingShapes(STORED_IF_SET),
+  /** By the names of the SDK. Absent for a queue from before level 12, until a setting changes. */
+  settingHistory: shape.optional(settingHistoryShape),
 });
 
 /** One queue of a topic. */

@@ -20,6 +20,7 @@ import {
 import { keyIndexBuildShape } from "./key-index-build.ts";
 import { queueImageShape } from "./queue-image.ts";
 import { scheduleImageShape } from "./schedules/schedule-image.ts";
+import { settingHistoryShape } from "./setting-history.ts";
 import { SETTING_OWNERS } from "./stored-settings.ts";
 
 /**
@@ -59,13 +60,19 @@ export const metadataRecordShape = shape.tagged({
     config: textMapShape,
     partitions: shape.list(partitionImageShape),
     createdMs: shape.optional(shape.integer()),
+    settingHistory: shape.optional(settingHistoryShape),
   }),
   "partitions-added": shape.exact({
     topicId: topicIdShape,
     partitions: shape.list(partitionImageShape),
   }),
   /** All settings after the change, not a difference. */
-  "topic-config-changed": shape.exact({ topicId: topicIdShape, config: textMapShape }),
+  "topic-config-changed": shape.exact({
+    topicId: topicIdShape,
+    config: textMapShape,
+    /** The whole history. Absent if it stays as it is. */
+    settingHistory: shape.optional(settingHistoryShape),
+  }),
   /** A final deletion. */
   "topic-deleted": shape.exact({ topicId: topicIdShape }),
   /**

@@ -46,8 +46,10 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       return withNewTopic(image, record);
     case "partitions-added":
       return withPartitions(image, record);
-    case "topic-config-changed":
-      return withTopic(image, record.topicId, { config: record.config });
+    case "topic-config-changed": {
+      const { type: _, topicId, ...change } = record;
+      return withTopic(image, topicId, change);
+    }
     case "topic-deleted":
       return withoutTopic(image, record.topicId);
     case "topic-soft-deleted":

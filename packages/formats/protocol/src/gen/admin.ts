@@ -7,6 +7,7 @@ import type { Latest, OffsetAnswer } from "./fetch.ts";
 import type { KeyIndexState } from "./metadata.ts";
 import type { AlterReplicationFactorRequest, AlterReplicationFactorResponse, CancelMoveRequest, CancelMoveResponse, DecommissionBrokersRequest, DecommissionBrokersResponse, DescribeRepairsRequest, DescribeRepairsResponse, MovePartitionRequest, MovePartitionResponse, RebalanceRequest, RebalanceResponse, RepairNowRequest, RepairNowResponse, ReplaceBrokerRequest, ReplaceBrokerResponse } from "./repairs.ts";
 import type { DescribeScrubRequest, DescribeScrubResponse, StartScrubRequest, StartScrubResponse } from "./scrub.ts";
+import type { SettingHistory } from "./settings.ts";
 
 /**
  * Changes and describes the cluster. Any broker answers and forwards changes to the controller. A
@@ -335,6 +336,8 @@ export interface TopicDescription {
   readonly uncompressedReason?: string;
   /** True if its single replica is a default, so that it gets three when a third broker joins. */
   readonly growsWithCluster: boolean;
+  /** The earlier values of its settings. Absent if none are known. */
+  readonly settingHistory: SettingHistory | null;
 }
 
 /**

@@ -5,6 +5,7 @@ import type { WireError } from "./error.ts";
 import type { WireRecord } from "./record.ts";
 import type { GetJobResultRequest, GetJobResultResponse, JobResult, ListJobResultsRequest, ListJobResultsResponse } from "./results.ts";
 import type { DeleteScheduleRequest, DeleteScheduleResponse, ListSchedulesRequest, ListSchedulesResponse, SetScheduleRequest, SetScheduleResponse } from "./schedules.ts";
+import type { SettingHistory } from "./settings.ts";
 
 /**
  * Hands out the records of a topic as jobs, each to one worker at a time. A job is added by
@@ -554,6 +555,11 @@ export interface QueueDescription {
   readonly fairByKey: boolean;
   /** As in QueueChanges. Absent unless it is on. */
   readonly keepFirst?: boolean;
+  /**
+   * The earlier values of those of its settings that decide results. Only DescribeQueue has it, and
+   * only if any are known.
+   */
+  readonly settingHistory: SettingHistory | null;
 }
 
 /** A queue to create. */
@@ -1074,4 +1080,9 @@ export interface ValidateQueueChangeRequest {
 export interface ValidateQueueChangeResponse {
   /** The queue as it would be. Absent for a deletion. */
   readonly queue: QueueDescription | null;
+  /**
+   * For a creation: true if a queue of the topic was deleted, or may have been left out of a
+   * restore. The records may then be finished jobs. Absent from brokers before 0.12.0.
+   */
+  readonly hasFormerQueues?: boolean;
 }

@@ -1,4 +1,9 @@
-import { type PlacedQueue, queueRetention, type QueueSettings } from "@stratalog/metadata";
+import {
+  type PlacedQueue,
+  queueRetention,
+  type QueueSettings,
+  type SettingHistory,
+} from "@stratalog/metadata";
 
 /** A queue as people name it. */
 export interface QueueName {
@@ -25,6 +30,9 @@ export interface QueueInfo extends QueueRef, QueueSettings {
   readonly from: "earliest" | "latest";
   /** The topic's `remove.done`. */
   readonly removesDone: boolean;
+  readonly settingHistory?: SettingHistory | undefined;
+  /** Only in a dry run: whether the topic's records may be finished jobs. */
+  readonly hasFormerQueues?: boolean;
 }
 
 /** The id that tells a queue from earlier ones of its name. */

@@ -11,6 +11,7 @@ import {
   allQueues,
   checkQueueName,
   type ControllerCommand,
+  hasFormerQueues,
   needsOnePartition,
   type PlacedQueue,
   type QueueChangeFields,
@@ -318,7 +319,10 @@ export class QueueService {
   #preview(topicName: string, command: CreateQueue | AlterQueue): QueueInfo {
     const { response, image } = dryRun(this.#options, command);
     const topic = present(topicByName(image, topicName), "the topic of an accepted queue");
-    return queueInfo({ topic, queue: response.queue });
+    return {
+      ...queueInfo({ topic, queue: response.queue }),
+      hasFormerQueues: hasFormerQueues(topic),
+    };
   }
 
   #checkedChanges(topic: string, wanted: QueueChanges, { principal }: Call): QueueChangeFields {

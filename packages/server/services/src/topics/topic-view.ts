@@ -11,6 +11,7 @@ import {
   type MisplacedKeyImage,
   type PartitionImage,
   placedReplicas,
+  type SettingHistory,
   TOPIC_CONFIG_NAMES,
   type TopicConfigOverrides,
   type TopicImage,
@@ -57,6 +58,8 @@ export interface TopicDetails {
   readonly growsWithCluster?: boolean | undefined;
   readonly partitions: readonly PartitionView[];
   readonly config: readonly TopicSetting[];
+  /** With the default in place of each value that was not set. */
+  readonly settingHistory?: SettingHistory | undefined;
   readonly keyIndex?: KeyIndexState;
   /** Why the key index has failed. */
   readonly misplacedKey?: MisplacedKeyImage | undefined;
@@ -116,10 +119,23 @@ export function describeTopic(
       const value = set ?? defaultOf(topic.config, name, defaults[name]);
       return { name, value, source: set === undefined ? "default" : "topic" };
     }),
+    settingHistory: historyWithDefaults(topic, defaults),
     keyIndex: keyIndexState(topic),
     misplacedKey: topic.keyIndexBuild?.misplaced,
     uncompressedReason: uncompressedReason(topic, defaults),
   };
+}
+
+function historyWithDefaults(
+  { config, settingHistory: history }: TopicImage,
+  defaults: TopicConfigOverrides,
+): SettingHistory | undefined {
+  if (history === undefined) return undefined;
+  const settings = history.settings.map(({ name, values, hasMore }) => {
+    const shown = values.map((value) => value || defaultOf(config, name, defaults[name]));
+    return { name, values: [...new Set(shown)], hasMore };
+  });
+  return { ...history, settings };
 }
 
 function uncompressedReason(topic: TopicImage, defaults: TopicConfigOverrides): string | undefined {

@@ -33,6 +33,7 @@ import {
 } from "@stratalog/services";
 import { archiveMethods, archiveToWire } from "./archive-methods.ts";
 import { drainMethods } from "./drain-methods.ts";
+import { historyToWire } from "./history-to-wire.ts";
 import { brokerToWire, keyIndexToWire, partitionToWire } from "./metadata-methods.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
 import { leaderOfOnlyPartition } from "./partition-answers.ts";
@@ -316,5 +317,6 @@ function topicToWire(topic: TopicDetails): Input<WireTopic> {
     misplacedKey: topic.misplacedKey,
     uncompressedReason: topic.uncompressedReason,
     growsWithCluster: topic.growsWithCluster,
+    settingHistory: historyToWire(topic.settingHistory),
   };
 }

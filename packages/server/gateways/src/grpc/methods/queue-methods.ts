@@ -38,6 +38,7 @@ import {
   type QueueName,
   queueIdOf,
 } from "@stratalog/services";
+import { historyToWire } from "./history-to-wire.ts";
 import { MAX_WAIT_MS } from "./job-messages.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
 import { resultMethods } from "./result-methods.ts";
@@ -67,11 +68,11 @@ export function queueMethods(
     describeQueue: unary(async (request, call) => {
       const { featureLevel } = queues;
       if (request.settingsOnly) {
-        return { queue: queueToWire(queues.info(nameOf(request), call)), featureLevel };
+        return { queue: describedQueue(queues.info(nameOf(request), call)), featureLevel };
       }
       const details = await queues.describe(nameOf(request), call);
       return {
-        queue: queueToWire(details),
+        queue: describedQueue(details),
         featureLevel,
         counts: { ...details.counts, oldestMs: details.oldestMs },
         partitions: details.partitions.map(({ counts, oldestMs, ...state }) => {
@@ -158,6 +159,10 @@ function queueChanges({
   const create = async (request: CreateQueueRequest, call: Call) => ({
     queue: queueToWire(await queues.create(creationOf(request), call)),
   });
+  const validateCreation = async (request: CreateQueueRequest, call: Call) => {
+    const queue = await queues.create(creationOf(request), call);
+    return { queue: queueToWire(queue), hasFormerQueues: queue.hasFormerQueues };
+  };
   const alter = async (request: AlterQueueRequest, call: Call) => ({
     queue: queueToWire(await queues.alter(nameOf(request), changesOf(request.settings), call)),
   });
@@ -171,7 +176,7 @@ function queueChanges({
     deleteQueue: unary(remove),
     validateQueueChange: unary(({ createQueue, alterQueue, deleteQueue }, call) => {
       const dryCall = { ...call, isDryRun: true };
-      if (createQueue) return create(createQueue, dryCall);
+      if (createQueue) return validateCreation(createQueue, dryCall);
       if (alterQueue) return alter(alterQueue, dryCall);
       if (deleteQueue) return remove(deleteQueue, dryCall);
       throw invalidRequest("name the change to validate");
@@ -220,6 +225,10 @@ function queueToWire(queue: QueueInfo): Input<QueueDescription> {
     paused: queue.isPaused,
     ...pickQueueSettings(QUEUE_SETTINGS, "wire", ({ field }) => queue[field]),
   };
+}
+
+function describedQueue(queue: QueueInfo): Input<QueueDescription> {
+  return { ...queueToWire(queue), settingHistory: historyToWire(queue.settingHistory) };
 }
 
 function queryOf(filter: JobFilter | null): JobQuery {
