@@ -432,22 +432,72 @@ describe("a snapshot", () => {
     expect((await stored.last("a")).revision).toBe("none");
   });
 
-  it("of another fold is refused, and one of the same fold in other words is used", async () => {
-    const { open, loadCold, decoded, stored, outsider } = await scene();
-    await outsider.append("a", [1, 2, 3]);
-    await outsider.append("b", [4, 5, 6]);
-    await loadCold();
-    const reversed = { fold: (state, event) => [event, ...state] };
-    await expect(loadCold(reversed)).rejects.toThrow("has the snapshots of another fold");
-    // The second fold must not leave a snapshot either, at which the first would fail.
-    await loadCold(reversed, "b");
-    expect((await stored.last("b")).revision).toBe("none");
-    expect((await open({ ...reversed, version: 2, snapshotEvery: 9 }).load("a")).state).toEqual([
-      3, 2, 1,
-    ]);
-    const reworded = { fold: (state, event) => [...state, event] };
-    for (const _start of [1, 2]) expect((await loadCold(reworded)).state).toEqual([1, 2, 3]);
+  const reversed = { fold: (state, event) => [event, ...state] };
+  const reworded = { fold: (state, event) => [...state, event] };
+
+  it("of a fold with another text is ignored, however many entities agree, and replaced", async () => {
+    const { open, loadCold, decoded, outsider } = await scene();
+    const keys = ["b", "c", "d", "e"];
+    for (const key of [...keys, "a"]) {
+      await outsider.append(key, key === "a" ? [1, 2, 3] : [7, 7, 7]);
+      await loadCold({}, key);
+    }
+    const corrected = open(reversed);
+    for (const key of keys) await corrected.load(key);
+    expect((await corrected.load("a")).state).toEqual([3, 2, 1]);
+    await corrected.close();
+    expect((await loadCold(reversed)).state).toEqual([3, 2, 1]);
     expect(decoded).toEqual([3]);
+  });
+
+  it("gives two builds that run side by side their own states", async () => {
+    const { open } = await scene();
+    const events = [];
+    for (const build of [{}, reversed, reversed, {}, reversed, {}]) {
+      const added = [1, 2, 3].map((n) => events.length + n);
+      events.push(...added);
+      await using stream = open(build);
+      const { state } = await stream.update("a", adding(...added));
+      expect(state).toEqual(build === reversed ? events.toReversed() : events);
+    }
+  });
+
+  it("of a second text has another version for 0.11.0, which would stop at its states", async () => {
+    const { loadCold, stored, outsider } = await scene();
+    const headerOf = async (key) => Buffer.from((await stored.last(key)).event).toString();
+    for (const key of ["a", "b"]) await outsider.append(key, [1, 2, 3]);
+    await loadCold();
+    expect(await headerOf("a")).toMatch(/{"layout":1,"version":1,"fold":\d+,"history"/);
+    for (const key of ["b", "a"]) {
+      await loadCold(reversed, key);
+      expect(await headerOf(key)).toContain(`{"layout":1,"version":${Number.MAX_SAFE_INTEGER},`);
+    }
+  });
+
+  it("of another text stays if it is the only copy of removed events", async () => {
+    const { topic, loadCold, stored, outsider } = await scene(EXPIRING);
+    await outsider.append("a", [1, 2, 3]);
+    await loadCold();
+    await other.admin().deleteRecords(topic, { before: { offset: 3 } });
+    await loadCold(reworded);
+    await outsider.append("a", [4, 5, 6]);
+    expect((await loadCold(reworded)).state).toEqual([4, 5, 6]);
+    expect((await stored.last("a")).revision).toBe(0n);
+  });
+
+  it("of another text still loads an entity whose old events no longer decode", async () => {
+    const { loadCold, stored, outsider } = await scene();
+    await outsider.append("a", [1, 2, 3]);
+    await loadCold();
+    await outsider.append("a", [4, 5, 6]);
+    const deserialize = (data) =>
+      String(Buffer.from(data)) === "2" ? refuse([]) : Number(Buffer.from(data));
+    const build = { ...reworded, value: { serialize: String, deserialize } };
+    expect((await loadCold(build)).state).toEqual([1, 2, 3, 4, 5, 6]);
+    expect((await stored.last("a")).revision).toBe(0n);
+    await expect(loadCold({ ...build, version: 2 })).rejects.toMatchObject({
+      code: "SERDE_FAILED",
+    });
   });
 
   it("names its event topic, and another may take over only once that is gone", async () => {

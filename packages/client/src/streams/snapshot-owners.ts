@@ -8,12 +8,6 @@ import { ANY_SIZE } from "../fetch/core/batch-size.ts";
 import { TopicReader } from "../replay/topic-reader.ts";
 import { decodeSnapshot, type EntitySnapshot } from "./core/entity-snapshot.ts";
 
-/** A snapshot with the key of its entity. */
-interface KeyedSnapshot {
-  readonly key: Uint8Array;
-  readonly snapshot: EntitySnapshot;
-}
-
 /** What a client has found out about the topics without an owner, at one version of the metadata. */
 interface Search {
   readonly version: number;
@@ -75,10 +69,10 @@ export async function findSnapshotTopics(
 export async function firstSnapshots(
   cluster: Cluster,
   topic: string,
-): Promise<readonly KeyedSnapshot[] | undefined> {
+): Promise<readonly EntitySnapshot[] | undefined> {
   const { scope } = cluster;
   const reader = new TopicReader(cluster, { topic, bufferBytes: SAMPLE.bufferBytes }, { scope });
-  const found: KeyedSnapshot[] = [];
+  const found: EntitySnapshot[] = [];
   let [count, bytes] = [0, 0];
   try {
     while (count < SAMPLE.count && bytes < SAMPLE.bytes) {
@@ -89,7 +83,7 @@ export async function firstSnapshots(
         if (key === null || !value?.length) continue;
         [count, bytes] = [count + 1, bytes + value.length];
         const snapshot = decodeSnapshot(value);
-        if (snapshot !== undefined) found.push({ key: new Uint8Array(key), snapshot });
+        if (snapshot !== undefined) found.push(snapshot);
       }
     }
   } finally {
@@ -137,7 +131,7 @@ async function listCandidates(cluster: Cluster): Promise<readonly string[]> {
 
 async function sourcesOf(cluster: Cluster, topic: string) {
   const { sources } = searchOf(cluster);
-  const idOf = ({ snapshot }: KeyedSnapshot): string => snapshot.history.origin.split("/")[1] ?? "";
+  const idOf = ({ history }: EntitySnapshot): string => history.origin.split("/")[1] ?? "";
   const reading = sources.getOrInsertComputed(topic, () =>
     firstSnapshots(cluster, topic).then((found) => found && new Set(found.map(idOf))),
   );

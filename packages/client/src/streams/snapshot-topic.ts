@@ -1,5 +1,10 @@
 import { CodedError, messageOf } from "@stratalog/base";
-import { decodeSnapshot, type EntitySnapshot, encodeSnapshot } from "./core/entity-snapshot.ts";
+import {
+  decodeSnapshot,
+  type EntitySnapshot,
+  encodeSnapshot,
+  showsOtherFold,
+} from "./core/entity-snapshot.ts";
 import { bytes } from "../core/serdes/serde.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { RecordProducer } from "../produce/record-producer.ts";
@@ -7,6 +12,7 @@ import type { Scope } from "../runtime/scope.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import { readKey } from "../fetch/read-key.ts";
 import { keyName, KeyedMutex } from "./keyed-mutex.ts";
+import { hasOtherFolds } from "./other-folds.ts";
 import { claimSnapshotTopic, lacksOwner } from "./snapshot-owners.ts";
 
 /** A snapshot topic, and the event topic for which it is used. */
@@ -30,8 +36,6 @@ interface SnapshotChecks {
   isValid(key: Uint8Array, snapshot: EntitySnapshot): Promise<boolean>;
   /** Whether retention or delete-records took some of them, so that it is their last trace. */
   hasOutlivedEvents(key: Uint8Array, snapshot: EntitySnapshot): Promise<boolean>;
-  /** Rejects if the topic has the snapshots of another fold. */
-  checkFold(): Promise<void>;
 }
 
 /** A load folds all events rather than wait longer for a snapshot. */
@@ -155,7 +159,7 @@ export class SnapshotTopic {
   async #save(key: Uint8Array, snapshot: EntitySnapshot): Promise<void> {
     // The owner comes first, so that no erasure can miss the snapshot.
     await this.#claim();
-    await this.#checks.checkFold();
+    const isShared = await hasOtherFolds(this.#cluster, this.#topic, snapshot);
     const { revision, snapshot: other, writtenMs } = await this.#read(key);
     const mayStay = other && this.#outranks(other, writtenMs, snapshot);
     if (mayStay && (await this.#checks.isValid(key, other))) return;
@@ -166,7 +170,9 @@ export class SnapshotTopic {
     // An erasure marks the entity first. So this check fails, or the mark in this topic comes after
     // the read above, and then either erases the write or changes the revision that it expects.
     if (!(await this.#isWorthKeeping(key, snapshot))) return;
-    await this.#write(key, encodeSnapshot(snapshot), revision);
+    const replacesOther = other !== undefined && showsOtherFold(other, snapshot);
+    const value = encodeSnapshot({ ...snapshot, hasOtherFolds: isShared || replacesOther });
+    await this.#write(key, value, revision);
     // A deletion removes the snapshot after the entity, so it or this check sees the other's write.
     if (!(await this.#checks.isValid(key, snapshot))) await this.#discard(key, snapshot);
   }

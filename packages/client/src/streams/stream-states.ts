@@ -9,7 +9,8 @@ import { bytesOfState, type PackedState } from "./core/state-codec.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { FIRST_PAGE_RECORDS } from "../fetch/read-key.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { lossInCopy } from "../states/core/state-loss.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import { foldChecksum, isLastingFailure } from "../states/fold-text.ts";
 import { CommandState } from "./command-state.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { eventMetadata, fixMetadata } from "./event-metadata.ts";
@@ -17,10 +18,8 @@ import { beyondEnd, startOffsetOf } from "./event-page.ts";
 import type { EventReader } from "./event-reader.ts";
 import { deletedMeanwhileError } from "./expected-revision.ts";
 import { eventChecksum, extendedHistory } from "./extended-history.ts";
-import { KnownFolds } from "./known-folds.ts";
 import { DATE_ADVICE, type LoadRange } from "./load-range.ts";
 import { SharedLoads } from "./shared-loads.ts";
-import { firstSnapshots } from "./snapshot-owners.ts";
 import { SnapshotTopic } from "./snapshot-topic.ts";
 import { type FoldingOptions, StateFolder } from "./state-folder.ts";
 import type { Revision } from "./stream-types.ts";
@@ -72,12 +71,14 @@ const SNAPSHOT_EVERY = 200;
 /** An append checks only the newest event, so this limits how long expired ones stay in a state. */
 const TRUSTED_MS = 60_000;
 const NO_START: Start = { history: undefined, packed: undefined, savedCount: 0 };
-/** A program may make a stream object for each request, so a client checks each fold only once. */
-const foldChecks = new WeakMap<Cluster, Map<string, Promise<void>>>();
 
 /** The revision of a folded entity. */
 export function revisionAt({ history }: Folded): Revision {
   return history === undefined ? "none" : toPublicOffset(history.lastOffset);
+}
+
+function startAt({ history, state: packed }: EntitySnapshot): Start {
+  return { history, packed, savedCount: history.count };
 }
 
 /** Computes the states of a stream that has a fold, from memory, snapshots and events. */
@@ -89,7 +90,7 @@ export class StreamStates<Event, State> {
   readonly #options: FoldingOptions<Event, State>;
   readonly #folder: StateFolder<Event, State>;
   readonly #version: number;
-  readonly #folds: KnownFolds;
+  readonly #foldChecksum: number;
   readonly #loads: SharedLoads<LoadedState<State>>;
   readonly #recent = new RecentValues<Folded>(
     CACHE_BYTES,
@@ -113,7 +114,7 @@ export class StreamStates<Event, State> {
     this.#options = options;
     this.#folder = new StateFolder(options, cluster.environment.logger);
     this.#version = version;
-    this.#folds = new KnownFolds(options);
+    this.#foldChecksum = snapshots ? foldChecksum(options.initial, options.fold) : 0;
     this.#loads = new SharedLoads(scope, (key, signal) => this.#loadAlone(key, { signal }));
     this.snapshots =
       snapshots &&
@@ -125,7 +126,6 @@ export class StreamStates<Event, State> {
           every: options.snapshotEvery ?? SNAPSHOT_EVERY,
           isValid: (key, { history }) => this.#isInLog(key, history),
           hasOutlivedEvents: (key, { history }) => this.#hasLostStart(key, history),
-          checkFold: () => this.#checkFold(snapshots.topic),
         },
       );
   }
@@ -258,7 +258,6 @@ export class StreamStates<Event, State> {
   }
 
   async #loadAlone(key: Uint8Array, range: LoadRange): Promise<LoadedState<State>> {
-    this.#folds.check();
     const topic = await this.#cluster.topic(this.#options.topic, range.signal);
     const loaded = await this.#loadIn(topic, key, range);
     // The reads have found that the topic was recreated, so they may have seen parts of both.
@@ -275,12 +274,13 @@ export class StreamStates<Event, State> {
     if (fromMemory) return fromMemory;
     const snapshots = mayResume ? this.snapshots : undefined;
     const snapshot = snapshots && (await this.#scope.race(snapshots.load(key), range.signal));
-    if (snapshot?.version === this.#version) {
-      const start = await this.#startAt(snapshot, topic, key, range);
-      const fromSnapshot = start && (await this.#foldFrom(start, topic, key, range));
+    const ofVersion = snapshot?.version === this.#version ? snapshot : undefined;
+    const isOwn = (ofVersion?.fold ?? this.#foldChecksum) === this.#foldChecksum;
+    if (ofVersion && isOwn) {
+      const fromSnapshot = await this.#foldFrom(startAt(ofVersion), topic, key, range);
       if (fromSnapshot) return fromSnapshot;
     }
-    const loaded = present(await this.#foldFrom(NO_START, topic, key, range), "a folded state");
+    const loaded = await this.#foldAgain(isOwn ? undefined : ofVersion, topic, key, range);
     const { firstOffset = Infinity } = loaded.folded.history ?? {};
     // A writer that does not know the snapshots may have deleted the entity.
     if (snapshot && range.to === undefined && snapshot.history.lastOffset < firstOffset) {
@@ -289,47 +289,27 @@ export class StreamStates<Event, State> {
     return loaded;
   }
 
-  /** Throws INVALID_CONFIG for the snapshot of another fold. Returns undefined if it is of no use. */
-  async #startAt(
-    snapshot: EntitySnapshot,
+  /** Folds all events. If they cannot be folded, the snapshot of another text stands in for them. */
+  async #foldAgain(
+    ofOtherText: EntitySnapshot | undefined,
     topic: KnownTopic,
     key: Uint8Array,
-    { to = Infinity, signal }: LoadRange,
-  ): Promise<Start | undefined> {
-    const { history, state: packed } = snapshot;
-    const start = { history, packed, savedCount: history.count };
-    if (this.#folds.isOwn(snapshot)) return start;
-    if (history.lastOffset > to) return undefined;
-    const range = { to: history.lastOffset, signal };
-    const theirs = await this.#foldFrom(start, topic, key, range);
-    const own = theirs && (await this.#foldFrom(NO_START, topic, key, range));
-    // A deletion between the two reads leaves other events.
-    const isAtSnapshot = ({ folded }: LoadedState<State>): boolean =>
-      folded.history?.lastOffset === history.lastOffset && folded.history.count === history.count;
-    if (!theirs || !own || !isAtSnapshot(theirs) || !isAtSnapshot(own)) return undefined;
-    this.#folds.onCompared(snapshot, lossInCopy(own.state, theirs.state) === undefined);
-    // The snapshot is stored again under this fold's text, so that the next process can trust it.
-    return { ...start, savedCount: 0 };
-  }
-
-  /** Runs before the first save, so that a second fold leaves nothing that could stop the first. */
-  async #checkFold(snapshotTopic: string): Promise<void> {
-    const compare = async (): Promise<void> => {
-      const topic = await this.#cluster.topic(this.#options.topic);
-      const found = (await firstSnapshots(this.#cluster, snapshotTopic)) ?? [];
-      const named = found.filter(
-        ({ snapshot }) => snapshot.version === this.#version && snapshot.fold !== undefined,
-      );
-      for (const { key, snapshot } of named)
-        if (await this.#startAt(snapshot, topic, key, { signal: undefined })) return;
-    };
-    const checks = foldChecks.getOrInsert(this.#cluster, new Map());
-    const name = [snapshotTopic, this.#knownOrigin(), this.#version, this.#folds.own].join(" ");
-    this.#folds.check();
-    await checks.getOrInsertComputed(name, compare).catch((error: unknown) => {
-      checks.delete(name);
-      throw error;
-    });
+    range: LoadRange,
+  ): Promise<LoadedState<State>> {
+    try {
+      return present(await this.#foldFrom(NO_START, topic, key, range), "a folded state");
+    } catch (error) {
+      if (ofOtherText === undefined || !isLastingFailure(error)) throw error;
+      // No snapshot is ever due, because that of the other text is the only way to load the entity.
+      const start = { ...startAt(ofOtherText), savedCount: Infinity };
+      const loaded = await this.#foldFrom(start, topic, key, range);
+      if (loaded === undefined) throw error;
+      const text =
+        `an entity of ${topic.name} is loaded from the snapshot of a fold with another source ` +
+        "text, because its events cannot be folded again. To see why, increase version";
+      warnOnce(this.#cluster.environment.logger, { topic: topic.name }, text);
+      return loaded;
+    }
   }
 
   /** Folds the events after a start, page by page. Returns undefined if the start is of no use. */
@@ -420,7 +400,7 @@ export class StreamStates<Event, State> {
     const isDue = history.count - savedCount >= (this.#options.snapshotEvery ?? SNAPSHOT_EVERY);
     const snapshot = () => ({
       version: this.#version,
-      fold: this.#folds.own,
+      fold: this.#foldChecksum,
       history,
       state: bytesOfState(packed),
     });

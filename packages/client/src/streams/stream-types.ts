@@ -64,8 +64,8 @@ export interface StateOptions<Event, State> {
   /** The number of an entity's events between two of its snapshots. Default: 200. */
   readonly snapshotEvery?: number | undefined;
   /**
-   * The version of `initial`, `fold` and the serdes. Increase it when one of them changes, so that
-   * old snapshots are ignored. Default: 1.
+   * Snapshots of another version are ignored, like those of a fold with another source text.
+   * Increase it when a serde changes, or something that `initial` or `fold` uses. Default: 1.
    */
   readonly version?: number | undefined;
 }

@@ -17,8 +17,19 @@ export interface EntitySnapshot {
   readonly version: number;
   /** The checksum of the fold's source text. Releases before 0.11.0 store none. */
   readonly fold?: number | undefined;
+  /**
+   * Set once the version has had several texts. The snapshot is then stored as one of a higher
+   * version, because an instance of 0.11.0 that finds other states in its own version stops loading.
+   */
+  readonly hasOtherFolds?: boolean;
   readonly history: FoldedHistory;
   readonly state: Uint8Array;
+}
+
+/** Whether a stored snapshot shows that the version of `own` has had another fold's text. */
+export function showsOtherFold(stored: EntitySnapshot, own: EntitySnapshot): boolean {
+  if (stored.version !== own.version) return false;
+  return stored.hasOtherFolds === true || (stored.fold ?? own.fold) !== own.fold;
 }
 
 // A snapshot is a checksum of the rest, a line of JSON, and the state.
@@ -28,6 +39,8 @@ const LAYOUT = 1;
 const headerShape = shape.object({
   layout: shape.integer(LAYOUT, LAYOUT),
   version: shape.integer(0),
+  /** The version of a snapshot with `hasOtherFolds`. */
+  sharedVersion: shape.optional(shape.integer(0)),
   fold: shape.optional(shape.integer(0)),
   history: shape.object({
     origin: shape.text,
@@ -39,8 +52,12 @@ const headerShape = shape.object({
 });
 
 /** The value of a snapshot's record. */
-export function encodeSnapshot({ version, fold, history, state }: EntitySnapshot): Uint8Array {
-  const header = encodeJson({ layout: LAYOUT, version, fold, history });
+export function encodeSnapshot(snapshot: EntitySnapshot): Uint8Array {
+  const { version, hasOtherFolds = false, fold, history, state } = snapshot;
+  const versions = hasOtherFolds
+    ? { version: Number.MAX_SAFE_INTEGER, sharedVersion: version }
+    : { version };
+  const header = encodeJson({ layout: LAYOUT, ...versions, fold, history });
   const bytes = new Uint8Array(CHECKSUM_BYTES + header.length + 1 + state.length);
   const body = bytes.subarray(CHECKSUM_BYTES);
   body.set(header);
@@ -58,6 +75,10 @@ export function decodeSnapshot(bytes: Uint8Array): EntitySnapshot | undefined {
   if (new DataView(bytes.buffer, bytes.byteOffset).getUint32(0) !== crc32c(body)) return undefined;
   const header = decodeJson(body.subarray(0, end), headerShape);
   if (!header.ok) return undefined;
-  const { version, fold, history } = header.value;
-  return { version, fold, history, state: new Uint8Array(body.subarray(end + 1)) };
+  const { version, sharedVersion, fold, history } = header.value;
+  const versions = {
+    version: sharedVersion ?? version,
+    hasOtherFolds: sharedVersion !== undefined,
+  };
+  return { ...versions, fold, history, state: new Uint8Array(body.subarray(end + 1)) };
 }
