@@ -219,6 +219,88 @@ describe("a view of a topic with its own retention", () => {
   });
 });
 
+describe.each([true, false])("a view whose fold has another text (follow: %s)", (follow) => {
+  const doubled = (total = 0, record) => total + 2 * record.json();
+  let store;
+  /** Each process has its own object for a shared store. */
+  const open = (options) => {
+    const own = {
+      load: store.load.bind(store),
+      save: store.save.bind(store),
+      clear: store.clear.bind(store),
+    };
+    return live({ follow, store: own, snapshotEvery: 1, ...options });
+  };
+  const start = async (options) => {
+    await using view = await open(options);
+    return [view.resumedKeys, Object.fromEntries(view)];
+  };
+  const deleteFirst = () => writer.admin().deleteRecords(topic, { before: { offset: 1 } });
+
+  beforeEach(async () => {
+    store = new MemorySnapshotStore();
+    await send({ ann: 1 });
+    await send({ bob: 10 });
+    await start();
+  });
+
+  it("is built again, once", async () => {
+    expect(await start({ fold: doubled })).toEqual([0, { ann: 2, bob: 20 }]);
+    expect(await start({ fold: doubled })).toEqual([2, { ann: 2, bob: 20 }]);
+    const keyed = { fold: doubled, keyOf: () => "all" };
+    expect(await start(keyed)).toEqual([0, { all: 22 }]);
+    expect(await start(keyed)).toEqual([1, { all: 22 }]);
+    expect(logged).toEqual([]);
+  });
+
+  it("resumes from the only copy of deleted records", async () => {
+    await deleteFirst();
+    await send({ ann: 100 });
+    const fold = (total, record) => sum(total, record);
+    expect(await start({ fold, from: "earliest" })).toEqual([2, { ann: 101, bob: 10 }]);
+    expect(await start()).toEqual([2, { ann: 101, bob: 10 }]);
+    expect(logged).toEqual([expect.stringContaining("another source text")]);
+  });
+
+  it("keeps the snapshot until it has been built again", async () => {
+    const stop = new AbortController();
+    const fold = (total, record) => {
+      if (record.keyText() === "bob") stop.abort();
+      return doubled(total, record);
+    };
+    await expect(start({ fold, signal: stop.signal })).rejects.toMatchObject({ code: "ABORTED" });
+    await deleteFirst();
+    expect(await start()).toEqual([2, { ann: 1, bob: 10 }]);
+  });
+
+  it("resumes if the old records can no longer be folded", async () => {
+    await send({ ann: 100 });
+    const fold = (total, record) => (record.json() === 10 ? total.gone() : sum(total, record));
+    expect(await start({ fold })).toEqual([2, { ann: 101, bob: 10 }]);
+    expect(logged.join()).toContain("could not be built again");
+  });
+
+  it("resumes from a snapshot of 0.11.0, which names no text, and notices the next change", async () => {
+    const old = json().deserialize((await store.load(topic)).header);
+    const header = json().serialize({ ...old, foldChecksum: undefined, statesChecksum: undefined });
+    await store.save(topic, { header: Buffer.from(header), put: [], delete: [] });
+    expect(await start()).toEqual([2, { ann: 1, bob: 10 }]);
+    expect(await start({ fold: doubled })).toEqual([0, { ann: 2, bob: 20 }]);
+  });
+
+  it("runs beside the old build, and neither resumes from states of the other", async () => {
+    const [old, next] = [await open(), await open({ fold: doubled })];
+    const written = await send({ ann: 100 });
+    await next.waitFor(written);
+    await next.close();
+    await old.waitFor(await send({ ann: 1_000 }));
+    await old.close();
+    expect([old.get("ann"), next.get("ann")]).toEqual([1_101, 202]);
+    expect(await start()).toEqual([0, { ann: 1_101, bob: 10 }]);
+    expect(await start({ fold: doubled })).toEqual([0, { ann: 2_202, bob: 20 }]);
+  });
+});
+
 describe("two views with one name in a store", () => {
   const times = (factor) => (total, record) => (total ?? 0) + factor * record.json();
   const tenfold = times(10);

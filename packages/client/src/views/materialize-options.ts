@@ -61,11 +61,11 @@ export interface MaterializeOptions<
    * Default: none.
    */
   readonly store?: SnapshotStore;
-  /** The name of the view's snapshot, which a `store` requires. Each view needs its own. Default: none. */
+  /** The name of the view's snapshot, which a `store` requires. Each view and process needs its own. Default: none. */
   readonly name?: string;
   /**
-   * The version of your `fold`. Increase it when the function changes, so that old snapshots are
-   * discarded. Default: 1.
+   * A snapshot of another version is discarded. A changed source text of `fold` or `keyOf` is noticed
+   * without it, but not a change in a serde or in something that they use. Default: 1.
    */
   readonly version?: number;
   /**

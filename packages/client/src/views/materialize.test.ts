@@ -192,8 +192,8 @@ describe.each(["memory", "level"] as const)("a snapshot in %s", (kind) => {
       if (++count === 100) cut.abort();
       return accounts.fold(state, record);
     };
-    const options = { ...accounts, store, snapshotEvery: 10, bufferBytes: 2_000 };
-    await expect(log.materialize({ ...options, fold, signal: cut.signal })).rejects.toMatchObject({
+    const options = { ...accounts, fold, store, snapshotEvery: 10, bufferBytes: 2_000 };
+    await expect(log.materialize({ ...options, signal: cut.signal })).rejects.toMatchObject({
       code: "ABORTED",
     });
     await reopen();

@@ -194,10 +194,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     const scope = this.#scope;
     if (this.#isLive && signal !== undefined) scope.onClose(onAbort(signal, () => scope.close()));
     try {
-      await this.#whileOpen(signal, async () => {
-        await this.#reader.load();
-        await this.#reader.catchUp(to, signal);
-      });
+      await this.#whileOpen(signal, () => this.#reader.start(to, signal));
     } catch (error) {
       scope.close();
       throw error;

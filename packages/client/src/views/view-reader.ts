@@ -9,6 +9,7 @@ import type { ReplayEnd, ReplayOptions } from "../replay/replay-options.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
 import { TopicReader } from "../replay/topic-reader.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
+import { isLastingFailure } from "../states/fold-text.ts";
 import { firstRecordsError, hasOwnRetention, lacksFirstRecords } from "./core/first-records.ts";
 import type { MaterializeOptions } from "./materialize-options.ts";
 import { type ViewedTopic, ViewSnapshots } from "./view-snapshots.ts";
@@ -52,8 +53,22 @@ export class ViewReader<State, Key, Value> {
     this.states = new ViewStates(options, this.#snapshots, owner);
   }
 
-  /** Loads the snapshot, if there is one for this origin and this `version` of the fold. */
-  async load(): Promise<void> {
+  /** Builds the view from its snapshot and the records up to `to`. */
+  async start(to: ReplayEnd, signal: AbortSignal | undefined): Promise<void> {
+    await this.#load();
+    try {
+      await this.catchUp(to, signal);
+    } catch (error) {
+      const canResume = this.#snapshots.isReplacing && !this.states.isPublished;
+      if (!canResume || this.#owner.scope.isClosed || !isLastingFailure(error)) throw error;
+      this.#snapshots.giveUpReplacing(error);
+      this.states.beginRebuild();
+      await this.start(to, signal);
+    }
+  }
+
+  /** Loads the snapshot, if there is one for this origin and this fold. */
+  async #load(): Promise<void> {
     const { topic, signal } = this.#options;
     const { folded } = this.states;
     const known = await wholeTopic(this.#cluster, topic, signal);
@@ -199,7 +214,8 @@ export class ViewReader<State, Key, Value> {
   /** Whether retention has overtaken a build that began at the oldest record, and can begin again. */
   #hasLostItsStart(error: unknown): boolean {
     const { isPublished, resumedKeys } = this.states;
-    if (isPublished || resumedKeys > 0 || !CodedError.is(error)) return false;
+    if (isPublished || resumedKeys > 0 || this.#snapshots.isReplacing) return false;
+    if (!CodedError.is(error)) return false;
     const { offset, logStartOffset } = error.details;
     return Number(offset) < Number(logStartOffset);
   }
@@ -243,8 +259,10 @@ export class ViewReader<State, Key, Value> {
     signal: AbortSignal | undefined,
   ): Promise<void> {
     const lacking = bounds.find(lacksFirstRecords);
-    if (lacking === undefined || this.#options.from === "earliest") return;
-    if (!(await this.#hasOwnRetention(signal))) throw firstRecordsError(lacking);
+    if (lacking === undefined) return;
+    const isChosen = this.#options.from === "earliest" || (await this.#hasOwnRetention(signal));
+    // A snapshot that was to be replaced has become the only copy of these records.
+    if (!isChosen || this.#snapshots.isReplacing) throw firstRecordsError(lacking);
   }
 
   async #hasOwnRetention(signal: AbortSignal | undefined): Promise<boolean> {

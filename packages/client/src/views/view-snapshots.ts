@@ -1,4 +1,11 @@
-import { type Clock, CodedError, encodeUtf8, type Logger, SUBCODE } from "@stratalog/base";
+import {
+  type Clock,
+  CodedError,
+  encodeUtf8,
+  type Logger,
+  messageOf,
+  SUBCODE,
+} from "@stratalog/base";
 import { hasLinks, type JsonLinks, relinked, withLinks } from "./core/json-links.ts";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import { copyBytes } from "../core/copy-bytes.ts";
@@ -7,6 +14,7 @@ import { roundTrips } from "../core/serdes/schema-writer.ts";
 import { json, type Serde } from "../core/serdes/serde.ts";
 import { atField } from "../core/serdes/standard-schema.ts";
 import { lossInCopy, lossInJson } from "../states/core/state-loss.ts";
+import { foldChecksum } from "../states/fold-text.ts";
 import { firstDifference } from "../core/serdes/value-shape.ts";
 import {
   foldedPartitions,
@@ -16,6 +24,7 @@ import {
   snapshotFate,
   type TopicStart,
 } from "./core/snapshot-fate.ts";
+import { StatesChecksum } from "./core/states-checksum.ts";
 import { decodeViewHeader, encodeViewHeader } from "./core/view-header.ts";
 import type { ReplayPartition } from "../replay/core/replay-plan.ts";
 import type { Scope } from "../runtime/scope.ts";
@@ -63,6 +72,12 @@ const MISMATCH: Record<Mismatch, string> = {
     "may have lost shared references or -0, because its store has changed white space or an " +
     "early release saved it",
 };
+const OTHER_TEXT =
+  "resumes from the snapshot of a fold with another source text, because its records cannot be " +
+  "folded again. If the fold now gives other states, increase version";
+const MIXED =
+  "has other states than were last saved: give each process its own store or name, and use a " +
+  "store that returns the bytes unchanged";
 
 /**
  * Saves and loads the snapshots of one view. A snapshot has a state for each key, and a position
@@ -73,6 +88,7 @@ export class ViewSnapshots<State> {
   readonly #options: Options<State>;
   readonly #name: string;
   readonly #foldVersion: number;
+  readonly #foldChecksum: number;
   readonly #serde: NonNullable<LiveViewOptions<State>["state"]>;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -80,6 +96,8 @@ export class ViewSnapshots<State> {
   readonly #scope: Scope;
   /** Undefined without a store. */
   #claim: SnapshotClaim | undefined;
+  #replacement: "none" | "under-way" | "failed" = "none";
+  #checksum = new StatesChecksum();
   #isSaved = true;
   #isInexact = false;
   /** The keys whose saved states have links. */
@@ -96,6 +114,7 @@ export class ViewSnapshots<State> {
     this.#options = options;
     this.#name = options.name ?? "";
     this.#foldVersion = options.version ?? 1;
+    this.#foldChecksum = foldChecksum(options.fold, options.keyOf);
     this.#serde = options.state ?? json<State>();
     this.#clock = clock;
     this.#logger = logger;
@@ -105,12 +124,13 @@ export class ViewSnapshots<State> {
 
   get isDue(): boolean {
     const { follow = false } = this.#options;
-    if (this.#isSaved) return false;
+    if (this.#isSaved || this.isReplacing) return false;
     const isOld = follow && this.#clock.monotonicMs() - this.#triedAtMs >= LIVE_INTERVAL_MS;
     return isOld || this.recordsUntilDue <= 0;
   }
 
   get recordsUntilDue(): number {
+    if (this.isReplacing) return Infinity;
     return (this.#options.snapshotEvery ?? SNAPSHOT_EVERY) - this.#recordCount;
   }
 
@@ -125,7 +145,19 @@ export class ViewSnapshots<State> {
     for (const key of keys) this.#changed.add(key);
   }
 
-  /** Loads the states and returns their positions, or deletes a snapshot that is to be rebuilt. */
+  /** Whether the view is being built again beside a snapshot that it could still resume from. */
+  get isReplacing(): boolean {
+    return this.#replacement === "under-way";
+  }
+
+  /** Makes the next `load` resume from the snapshot that was to be replaced. */
+  giveUpReplacing(cause: unknown): void {
+    this.#replacement = "failed";
+    this.#forgetChanges();
+    this.#warn(`the view ${this.#name} could not be built again: ${messageOf(cause)}`);
+  }
+
+  /** Loads the states and returns their positions. There are none if the view is built again. */
   async load(
     topic: KnownTopic,
     into: Map<string, State>,
@@ -135,27 +167,34 @@ export class ViewSnapshots<State> {
     if (store === undefined) return new Map();
     const view = { topic: name, version: this.#foldVersion, origin: topic.origin, fold, follow };
     const place = { store, name: this.#name };
-    this.#claim = new SnapshotClaim(place, { ...view, ...(keyOf && { keyOf }) }, this.#scope);
-    const positions = await this.#claim.read(async () => {
+    this.#claim ??= new SnapshotClaim(place, { ...view, ...(keyOf && { keyOf }) }, this.#scope);
+    const found = await this.#claim.read(async () => {
       const stored = await store.load(this.#name);
       return stored ? await this.#resume(stored, topic, into, records) : new Map<number, number>();
     });
-    if (positions !== undefined) return positions;
+    if (typeof found === "object") return found;
+    if (found === "replace") this.#replacement = "under-way";
     // A view that cannot be built must not delete its snapshot, which an earlier version can use.
-    await records.checkBuild();
+    else await records.checkBuild();
     into.clear();
     await this.clear();
     return new Map();
   }
 
-  /** Deletes the snapshot, and forgets the changes since. */
+  /** Deletes the snapshot unless it is being replaced, and forgets the changes since. */
   async clear(): Promise<void> {
-    await this.#claim?.write(async () => await this.#options.store?.clear(this.#name));
+    const { store } = this.#options;
+    if (!this.isReplacing) await this.#claim?.write(async () => await store?.clear(this.#name));
+    this.#forgetChanges();
+  }
+
+  #forgetChanges(): void {
     this.#changed.clear();
     this.#recordCount = 0;
-    this.#isSaved = true;
+    this.#isSaved = !this.isReplacing;
     this.#isInexact = false;
     this.#linked.clear();
+    this.#checksum = new StatesChecksum();
   }
 
   async save(
@@ -167,13 +206,14 @@ export class ViewSnapshots<State> {
     this.#recordCount = 0;
     this.#triedAtMs = this.#clock.monotonicMs();
     await this.#claim?.write(async (isOvertaken) => {
-      if (isOvertaken) await this.#noteAllKeys(states);
+      if (isOvertaken || this.isReplacing) await this.#noteAllKeys(states);
       await this.#options.store?.save(this.#name, await this.#change(topic, positions, states));
     });
     // Cleared only now, so that a failed save keeps the changes. The view folds no record during a
     // save, so none is missed.
     this.#changed.clear();
     this.#isSaved = true;
+    this.#replacement = "none";
   }
 
   async #change(
@@ -186,13 +226,17 @@ export class ViewSnapshots<State> {
     for (const key of this.#changed) {
       const state = states.get(key);
       this.#linked.delete(key);
-      if (state === undefined) gone.push(key);
-      else put.push([key, await this.#checkedBytes(key, state)]);
+      const bytes = state === undefined ? undefined : await this.#checkedBytes(key, state);
+      this.#checksum.note(key, bytes);
+      if (bytes === undefined) gone.push(key);
+      else put.push([key, bytes]);
     }
     const header = encodeViewHeader({
       topicId,
       origin,
       foldVersion: this.#foldVersion,
+      foldChecksum: this.#foldChecksum,
+      statesChecksum: this.#checksum.value,
       positions,
       isInexact: this.#isInexact || this.#linked.size > 0,
       isExactWithLinks: !this.#isInexact && this.#linked.size > 0,
@@ -212,20 +256,22 @@ export class ViewSnapshots<State> {
     }
   }
 
-  /** Carries out the snapshot's fate. Returns undefined if the view has to be rebuilt. */
+  /** Carries out the snapshot's fate. Returns its positions, or how the view is built again. */
   async #resume(
     stored: StoredSnapshot,
     topic: KnownTopic,
     into: Map<string, State>,
     records: RecordsLookup,
-  ): Promise<ReadonlyMap<number, number> | undefined> {
+  ): Promise<ReadonlyMap<number, number> | "rebuild" | "replace"> {
     const header = decodeViewHeader(stored.header, this.#name);
     const { partitions, acceptSnapshot: isAccepted = false } = this.#options;
     const hasTwin = this.#claim?.hasTwin === true;
     const view = { topic, foldVersion: this.#foldVersion, partitions, hasTwin, isAccepted };
+    const mayReplace = this.#replacement !== "failed";
     let bounds: readonly ReplayPartition[] = [];
-    const decide = async (states: SnapshotInputs["states"]): Promise<SnapshotFate> => {
-      const fateIf = (start: TopicStart) => snapshotFate({ ...view, header, states, start });
+    const decide = async (states: SnapshotInputs["states"], isForeign: boolean) => {
+      const inputs = { ...view, header, states, isForeign: isForeign && mayReplace };
+      const fateIf = (start: TopicStart) => snapshotFate({ ...inputs, start });
       // The brokers are asked only if their answer matters.
       const matters = fateIf("kept").action !== fateIf("lost").action;
       if (matters) bounds = await records.boundsOf(foldedPartitions(header));
@@ -233,10 +279,13 @@ export class ViewSnapshots<State> {
       return this.#report(fateIf((await records.hasOwnRetention()) ? "expired" : "lost"));
     };
     const needsLinks = header.isExactWithLinks && this.#options.state === undefined;
+    const hasOtherText = (header.foldChecksum ?? this.#foldChecksum) !== this.#foldChecksum;
     this.#isInexact = header.isInexact && !needsLinks;
-    const { action, mismatch } = await decide(this.#isInexact ? "changed-by-serde" : "exact");
-    if (action === "rebuild") return undefined;
+    const states = this.#isInexact ? "changed-by-serde" : "exact";
+    const { action, mismatch } = await decide(states, hasOtherText);
+    if (action === "rebuild" || action === "replace") return action;
     for await (const [key, bytes] of stored.states) {
+      this.#checksum.note(key, bytes);
       const state = await this.#serde.deserialize(bytes);
       const isLinked = needsLinks && hasLinks(bytes);
       if (isLinked) this.#linked.add(key);
@@ -244,9 +293,15 @@ export class ViewSnapshots<State> {
     }
     const positions = mismatch ? limitedToEnds(header.positions, bounds) : header.positions;
     const hasLostLinks = needsLinks && this.#linked.size === 0;
-    if (hasLostLinks && (await decide("lost-links")).action === "rebuild") return undefined;
-    // The new origin has to be saved even if no record follows.
-    if (mismatch) this.note([], 0);
+    const isMixed = (header.statesChecksum ?? this.#checksum.value) !== this.#checksum.value;
+    if (hasLostLinks || (isMixed && !mismatch)) {
+      const second = await decide(hasLostLinks ? "lost-links" : states, isMixed);
+      if (isMixed && !hasLostLinks) this.#warn(`the snapshot of the view ${this.#name} ${MIXED}`);
+      if (second.action === "rebuild" || second.action === "replace") return second.action;
+    }
+    if (hasOtherText) this.#warn(`the view ${this.#name} ${OTHER_TEXT}`);
+    // A new origin or text has to be saved even if no record follows.
+    if (mismatch || header.foldChecksum !== this.#foldChecksum) this.note([], 0);
     return positions;
   }
 

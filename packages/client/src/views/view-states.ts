@@ -190,6 +190,8 @@ export class ViewStates<State, Key, Value> {
   }
 
   #fail(folding: Folding<State, Key, Value>, error: unknown): never {
+    // The view drops these states, and resumes from the snapshot that they were to replace.
+    if (this.#snapshots.isReplacing) throw error;
     // At once, because a fold that works in place has left half of the batch in the states.
     if (this.#options.follow === true) this.#owner.fail(error);
     else if (folding.position !== undefined) this.#store(folding, folding.position);

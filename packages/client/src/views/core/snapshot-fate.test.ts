@@ -34,6 +34,7 @@ it.each([
   ["of a restored topic, without an origin", { topicId: "first", origin: undefined }, {}, "rebuild refuse resume", "restored"],
   ["of a restored topic, and changed", of("first"), { states: "changed-by-serde" }, "rebuild refuse resume", "restored"],
   ["of more partitions", {}, { partitions: [0] }, "rebuild refuse resume", "other-partitions"],
+  ["of another build", {}, { isForeign: true }, "replace resume resume"],
   ["that an open closure of the same code uses", {}, { hasTwin: true }, "rebuild resume resume"],
 ])("decides the fate of a snapshot %s", (_name, header, view, ...[actions, mismatch]) => {
   const fate = (start, isAccepted) =>

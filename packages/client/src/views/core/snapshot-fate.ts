@@ -12,6 +12,8 @@ export interface SnapshotInputs {
   readonly header: ViewHeader;
   readonly topic: Pick<KnownTopic, "topicId" | "origin" | "formerTopicIds">;
   readonly foldVersion: number;
+  /** Another build or process has saved some of the states, so they may differ from the view's. */
+  readonly isForeign: boolean;
   /** Undefined if the view reads all partitions. */
   readonly partitions: readonly number[] | undefined;
   /** An open view with another closure of the same code uses the snapshot's name. */
@@ -26,9 +28,12 @@ export interface SnapshotInputs {
 /** Why a snapshot may have other states than the view would fold. */
 export type Mismatch = "other-partitions" | "restored" | "changed-by-serde" | "lost-links";
 
-/** What becomes of a snapshot. Only "rebuild" deletes it. */
+/**
+ * What becomes of a snapshot. "rebuild" deletes it at once. "replace" keeps it until the view has
+ * been built again, so that the view can still resume from it if that fails.
+ */
 export type SnapshotFate =
-  | { readonly action: "resume" | "rebuild"; readonly mismatch?: Mismatch }
+  | { readonly action: "resume" | "replace" | "rebuild"; readonly mismatch?: Mismatch }
   | { readonly action: "refuse"; readonly mismatch: Mismatch };
 
 /**
@@ -43,8 +48,9 @@ export function snapshotFate(inputs: SnapshotInputs): SnapshotFate {
   if (!isOfTopic || header.foldVersion !== inputs.foldVersion) return { action: "rebuild" };
   const mismatch = mismatchOf(inputs);
   if (mismatch === undefined) {
-    const isInDoubt = inputs.hasTwin || header.isInherited;
-    return { action: isInDoubt && canRebuild ? "rebuild" : "resume" };
+    if (!canRebuild) return { action: "resume" };
+    if (inputs.hasTwin || header.isInherited) return { action: "rebuild" };
+    return { action: inputs.isForeign ? "replace" : "resume" };
   }
   if (canRebuild) return { action: "rebuild", mismatch };
   if (inputs.isAccepted) return { action: "resume", mismatch };

@@ -8,6 +8,9 @@ export interface ViewHeader {
   readonly origin: Origin | undefined;
   /** Version of the fold: the application's function that builds the view's state from records. */
   readonly foldVersion: number;
+  /** The checksum of the fold's source text. Releases before 0.12.0 save neither checksum. */
+  readonly foldChecksum?: number | undefined;
+  readonly statesChecksum?: number | undefined;
   /** Offset of the next record by partition number. */
   readonly positions: ReadonlyMap<number, number>;
   /** Whether the serde has changed a state, so that a resumed view might differ from a new one. */
@@ -24,6 +27,8 @@ const headerShape = shape.object({
   topicId: shape.text,
   origin: shape.optional(shape.text),
   foldVersion: shape.integer(0),
+  foldChecksum: shape.optional(shape.integer(0)),
+  statesChecksum: shape.optional(shape.integer()),
   positions: shape.list(shape.object({ partition: shape.integer(0), offset: shape.integer(0) })),
   isInexact: shape.optional(shape.flag),
   isExactWithLinks: shape.optional(shape.flag),
@@ -39,6 +44,8 @@ export function encodeViewHeader(header: ViewHeader): Uint8Array {
     topicId,
     origin,
     foldVersion,
+    foldChecksum: header.foldChecksum,
+    statesChecksum: header.statesChecksum,
     positions: list,
     ...(isInexact && { isInexact }),
     ...(isExactWithLinks && { isExactWithLinks }),
@@ -57,11 +64,12 @@ export function decodeViewHeader(bytes: Uint8Array, name: string): ViewHeader {
       { details: { name } },
     );
   }
-  const { topicId, origin, foldVersion, positions } = decoded.value;
+  const { topicId, origin, foldVersion, foldChecksum, statesChecksum, positions } = decoded.value;
   const { isInexact = false, isExactWithLinks = false, isInherited = false } = decoded.value;
   const byPartition = new Map(positions.map(({ partition, offset }) => [partition, offset]));
   const flags = { isInexact, isExactWithLinks, isInherited };
-  return { topicId, origin, foldVersion, positions: byPartition, ...flags };
+  const checksums = { foldChecksum, statesChecksum };
+  return { topicId, origin, foldVersion, ...checksums, positions: byPartition, ...flags };
 }
 
 /**
