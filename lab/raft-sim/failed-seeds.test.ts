@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { runsLong } from "../../test/kit/long-tests.ts";
 import { allLevels } from "./levels.ts";
 
 // Seeds that once broke a rule. A change of timing gives a seed another history, so each bug also
@@ -46,7 +47,12 @@ const FAILED_SEEDS = [
   { level: "all", seed: 203_106_857 },
 ];
 
-test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {
+/** The newest seeds are the likeliest still to have the history that failed. */
+const SEEDS = runsLong("older seeds that once failed", "they take over a minute")
+  ? FAILED_SEEDS
+  : FAILED_SEEDS.slice(-3);
+
+test.for(SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {
   const { run } = allLevels().find(({ name }) => name === level);
   expect(await run(seed)).toContain(`seed ${seed}:`);
 });
