@@ -61,16 +61,9 @@ describe("offsets of a group", () => {
   });
 
   it("that are not there yet make no lag of 0", async () => {
-    await using member = log.consumer({
-      group: "new",
-      topics: [TOPIC],
-      from: "latest",
-      commit: "manual",
-    });
-    member[Symbol.asyncIterator]()
-      .next()
-      .catch(() => {});
-    await expect.poll(() => member.assignment.length).toBe(2);
+    // Like Kafka's clients, a member that waits for offsets from outside stores no start.
+    await using member = log.consumer({ group: "new", topics: [TOPIC], autoOffsetReset: "none" });
+    await expect(member[Symbol.asyncIterator]().next()).rejects.toThrow("no usable offset");
     const { stdout } = await run("group", "describe", "new");
     expect(stdout).toMatch(/^new: .*, lag at least 0\n/);
   });
@@ -178,7 +171,8 @@ describe("offsets of one topic", () => {
 
   it("are deleted while the group reads another topic, but not that one's", async () => {
     const admin = log.admin();
-    await admin.commitOffsets("moved", [kept, at(0), at(1), at(2)]);
+    const allKept = [kept, { ...kept, partition: 1 }];
+    await admin.commitOffsets("moved", [...allKept, at(0), at(1), at(2)]);
     await using member = log.consumer({
       group: "moved",
       topics: [TOPIC],
@@ -194,7 +188,7 @@ describe("offsets of one topic", () => {
     }
     expect(await admin.deleteOffsets("moved", { topic })).toEqual([at(0), at(2)]);
     expect(await admin.deleteOffsets("moved", { topic })).toEqual([]);
-    expect(await offsetsOf("moved")).toEqual([kept]);
+    expect(await offsetsOf("moved")).toEqual(allKept);
   });
 
   it("are all kept after a mistake in the call", async () => {

@@ -1,7 +1,7 @@
-// Where a consumer without `from` begins in a partition for which its group has no offset.
+// Where a consumer begins in a partition for which its group has no offset.
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 let cluster: TestCluster;
 let log: Stratalog;
@@ -27,6 +27,22 @@ async function firstTopicOf(options: object): Promise<string | undefined> {
   await using consumer = log.consumer(options);
   for await (const { topic } of consumer) return topic;
   return undefined;
+}
+
+/** One run of a service, which commits each record up to the one with the value `last`. */
+async function runUntil(options: object, last: string, onAssigned?: () => Promise<unknown>) {
+  await using consumer = log.consumer(options);
+  const stop = consumer.on("assigned", async () => {
+    stop();
+    await onAssigned?.();
+  });
+  const values: string[] = [];
+  for await (const record of consumer) {
+    values.push(record.text());
+    await consumer.commit(record);
+    if (record.text() === last) break;
+  }
+  return values;
 }
 
 const REFUSED = { code: "INVALID_CONFIG", message: expect.stringContaining('from: "latest"') };
@@ -59,15 +75,74 @@ it("a new group begins at the first record that is left", async () => {
   expect(await firstTopicOf({ group: "late", topics: ["trimmed"] })).toBe("trimmed");
 });
 
-it("a group with offsets does not choose for another partition or a further topic", async () => {
+it("a group that began elsewhere does not choose for a partition without an offset", async () => {
   await Promise.all([usedTopic("orders"), usedTopic("returns")]);
   const at = (partition: number) => ({ topic: "orders", partition, offset: 1n });
   await log.admin().commitOffsets("old", [at(0)]);
   await expect(firstTopicOf({ group: "old", topics: ["orders"] })).rejects.toMatchObject(REFUSED);
-  await log.admin().commitOffsets("old", [at(1)]);
-  const further = { group: "old", topics: ["orders", "returns"] };
+  await log.admin().commitOffsets("imported", [at(0), at(1)]);
+  const further = { group: "imported", topics: ["orders", "returns"] };
+  await expect(firstTopicOf(further)).rejects.toMatchObject(REFUSED);
   await expect(firstTopicOf(further)).rejects.toMatchObject(REFUSED);
   expect(await firstTopicOf({ ...further, from: "earliest" })).toBe("returns");
+});
+
+describe.each(["after", "manual"])("a group with commit %s", (commit) => {
+  /** A group that has read and committed the record of its first topic. */
+  async function groupThatHasRead(name: string, more: object = {}) {
+    const group = `${name}-${commit}`;
+    const [first, second] = [`${group}-a`, `${group}-b`];
+    await usedTopic(first, 1);
+    const options = { group, commit, topics: [first, second] };
+    await runUntil({ ...options, ...more }, "");
+    return { options, first, second };
+  }
+
+  it("reads a further topic from its first record", async () => {
+    const { options, second } = await groupThatHasRead("further", {
+      topics: [`further-${commit}-a`],
+    });
+    await usedTopic(second);
+    expect(await firstTopicOf(options)).toBe(second);
+  });
+
+  it("reads a topic that was created, or created again, while it was away", async () => {
+    const { options, second } = await groupThatHasRead("awaited");
+    await usedTopic(second, 1);
+    await runUntil(options, "");
+    await log.admin().deleteTopic(second);
+    await usedTopic(second, 1);
+    expect(await firstTopicOf(options)).toBe(second);
+  });
+
+  it("reads a topic again whose offsets were deleted", async () => {
+    const { options, second } = await groupThatHasRead("forgotten", { from: "earliest" });
+    await usedTopic(second, 1);
+    await runUntil({ ...options, from: "earliest" }, "");
+    await log.admin().deleteOffsets(options.group, { topic: second });
+    expect(await firstTopicOf(options)).toBe(second);
+  });
+
+  it("still skips the records of a further topic with from latest", async () => {
+    const { options, second } = await groupThatHasRead("skipping");
+    await usedTopic(second, 1);
+    const send = () => log.producer().send({ topic: second, value: "new" });
+    expect(await runUntil({ ...options, from: "latest" }, "new", send)).toEqual(["new"]);
+  });
+});
+
+it("the members of a deployment share a further topic while the old version runs", async () => {
+  await Promise.all([usedTopic("rolling-a", 1), usedTopic("rolling-b", 6)]);
+  const seen = new Set<string>();
+  const handler = ({ topic, partition }) => void seen.add(`${topic}/${partition}`);
+  const old = log.consumer({ group: "rolling", topics: ["rolling-a"] });
+  const runs = [old.run({ handler })];
+  await expect.poll(() => seen.size).toBe(1);
+  const topics = ["rolling-a", "rolling-b"];
+  const members = [1, 2, 3].map(() => log.consumer({ group: "rolling", topics }));
+  runs.push(...members.map((member) => member.run({ handler })));
+  await Promise.race([expect.poll(() => seen.size).toBe(7), ...runs]);
+  await Promise.all([...[old, ...members].map((member) => member.close()), ...runs]);
 });
 
 it("a group reads a topic that has appeared under its prefix while it was away", async () => {
@@ -83,12 +158,36 @@ it("a group reads a topic that has appeared under its prefix while it was away",
   await Promise.all([...members.map((member) => member.close()), ...runs]);
 });
 
-it("a group with manual commits needs from once a partition has records", async () => {
-  await log.admin().createTopic({ name: "prices", partitions: 1 });
-  const options = { group: "manual", topics: ["prices"], commit: "manual" };
-  const consumer = log.consumer(options);
-  consumer.on("assigned", () => void log.producer().send({ topic: "prices", value: "" }));
-  for await (const _ of consumer) break;
-  await consumer.close();
-  await expect(firstTopicOf(options)).rejects.toMatchObject(REFUSED);
+describe("a group with manual commits", () => {
+  it.each([
+    ["none", {}],
+    ["latest", { from: "latest" }],
+    ["time", { from: { timestamp: Date.UTC(2200, 0) } }],
+  ])("gets the record that a quiet partition got during a restart: from %s", async (name, from) => {
+    const topic = `quiet-${name}`;
+    await log.admin().createTopic({ name: topic, partitions: 2 });
+    const send = (partition, value) => log.producer().send({ topic, partition, value });
+    const options = { group: topic, topics: [topic], commit: "manual", ...from };
+    await runUntil(options, "first", () => send(0, "first"));
+    await send(1, "meanwhile");
+    expect(await runUntil(options, "later", () => send(1, "later"))).toEqual([
+      "meanwhile",
+      "later",
+    ]);
+  });
+
+  it.each([
+    ["none", {}],
+    ["earliest", { from: "earliest" }],
+    ["offset", { from: { offset: 0 } }],
+  ])("starts after retention if it never commits: from %s", async (name, from) => {
+    const topic = `uncommitted-${name}`;
+    await usedTopic(topic, 1);
+    const options = { group: topic, topics: [topic], commit: "manual" };
+    expect(await firstTopicOf({ ...options, ...from })).toBe(topic);
+    await log.producer().send({ topic, value: "left" });
+    await log.admin().deleteRecords(topic, { partition: 0, before: { offset: 1n } });
+    expect(await firstTopicOf({ ...options, ...from })).toBe(topic);
+    expect(await runUntil(options, "left")).toEqual(["left"]);
+  });
 });

@@ -299,7 +299,7 @@ describe("a consumer with manual commits", () => {
     await until(() => expect(before.assignment).toHaveLength(1));
     await line.producer.send({ topic: line.input, value: "new" });
     expect((await first).value.text()).toBe("new");
-    expect(await line.committed()).toBeUndefined();
+    expect(await line.committed()).toBe(2n);
     const failing = line.producer.transaction(async (tx) => {
       await tx.commitOffsets(before);
       throw new Error("the database is down");
@@ -321,7 +321,7 @@ describe("a consumer with manual commits", () => {
     void records.next();
     await until(() => expect(consumer.positions).toMatchObject([{ offset: 2n }]));
     await producer.transaction((tx) => tx.send({ topic: line.output, value: "time passes" }));
-    expect(await line.committed()).toBeUndefined();
+    expect(await line.committed()).toBe(0n);
     const offsets = [{ topic, partition: 0, offset: 1n, metadata: "kept" }];
     await producer.transaction((tx) => tx.commitOffsets(consumer, offsets));
     await until(async () => expect(await line.committed()).toBe(2n));

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, FIRST_RECORD_METADATA } from "@stratalog/base";
 import type { PartitionPosition } from "./core/positions.ts";
 import { fromPublicOffset } from "../core/public-offset.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
@@ -40,6 +40,7 @@ export class Committer implements OffsetOwner {
   #link: CoordinatorLink | undefined;
   /** The member's session; undefined for a consumer without one. */
   session: GroupSession | undefined;
+  /** Whether the application has committed metadata. */
   hasSentMetadata = false;
   /** What `commitPassed` stores with an offset. */
   metadataOf: ((partition: TopicPartition) => Pick<CommitOffset, "metadata">) | undefined;
@@ -90,7 +91,9 @@ export class Committer implements OffsetOwner {
 
   /** Commits offsets. Runs one commit at a time, so that an older one never replaces a newer one. */
   commit(offsets: readonly CommitOffset[], signal: AbortSignal): Promise<void> {
-    this.hasSentMetadata ||= offsets.some(({ metadata }) => metadata !== undefined);
+    this.hasSentMetadata ||= offsets.some(
+      ({ metadata }) => metadata !== undefined && metadata !== FIRST_RECORD_METADATA,
+    );
     this.#commitCount++;
     const outcome = this.#last
       .then(() => this.#commit(offsets, signal))

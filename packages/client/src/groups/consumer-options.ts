@@ -119,10 +119,8 @@ export interface GroupConsumerOptions<Key = Uint8Array, Value = Uint8Array>
   /** Cannot be combined with `topics` or `topicPrefixes`. */
   readonly assign?: never;
   /**
-   * Where to start in a partition for which the group has no committed offset. It has no effect
-   * once the group has committed. Default: a new group starts at "earliest". With manual commits,
-   * or in a group that has other offsets, such a partition fails with INVALID_CONFIG if it has
-   * records.
+   * Where to start in a topic that the group has not read yet. The group stores that start, so the
+   * option has no effect on later runs. Default: "earliest".
    */
   readonly from?: StartPoint;
   /**

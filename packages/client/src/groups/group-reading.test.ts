@@ -149,7 +149,7 @@ describe("a member of a group", () => {
       }
     }
     await consumer.close();
-    expect([...orders.group.offsets]).toEqual([["orders/1", 5]]);
+    expect(orders.group.progress).toEqual([["orders/1", 5]]);
   });
 
   test("delivers the last record again after a loop was left, in order", async () => {

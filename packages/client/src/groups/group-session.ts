@@ -280,6 +280,7 @@ export class GroupSession {
         sessionTimeoutMs,
         rebalanceTimeoutMs,
         maxPollIntervalMs,
+        newTopicsFromFirst: this.#settings.from === undefined,
         assignor,
         clientId: this.#cluster.options.clientId,
       },

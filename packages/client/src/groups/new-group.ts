@@ -1,12 +1,9 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, FIRST_RECORD_METADATA } from "@stratalog/base";
 import { listTopics } from "../admin/list-topics.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { callCoordinator } from "../connection/group-calls.ts";
 import { Committer } from "./committer.ts";
 import type { ConsumerSettings } from "./consumer-options.ts";
-
-/** With offset 0, this metadata says that a partition is read from its first remaining record. */
-export const FIRST_RECORD_METADATA = "new group: start at the first record";
 
 type Subscription = Pick<ConsumerSettings, "topics" | "topicPrefixes"> & { readonly group: string };
 
@@ -14,6 +11,7 @@ type Subscription = Pick<ConsumerSettings, "topics" | "topicPrefixes"> & { reado
  * Resolves with whether a group has no offsets yet. Stores that the topics which are new to it are
  * read from their first record. A member can commit only for its own partitions, so this comes
  * before the join. Otherwise the first member's commits would make the group look old to the next.
+ * The join itself begins the further topics of an older group, unless the broker is of 0.11.0.
  */
 export async function claimNewTopics(
   cluster: Cluster,

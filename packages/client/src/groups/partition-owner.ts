@@ -1,8 +1,9 @@
-import { CodedError, type Timer } from "@stratalog/base";
+import { CodedError, groupPlaceOf, type Timer } from "@stratalog/base";
 import { RETRY_BACKOFF } from "../connection/core/backoff.ts";
 import type { PartitionPosition } from "./core/positions.ts";
 import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
 import type { Cluster } from "../connection/cluster.ts";
+import { isOutage } from "../connection/retry-until.ts";
 import { Scope } from "../runtime/scope.ts";
 import { Committer } from "./committer.ts";
 import type { ConsumerEvents, RevokeReason } from "./consumer-events.ts";
@@ -14,7 +15,12 @@ import { claimNewTopics } from "./new-group.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { ReadingControls } from "./reading-controls.ts";
-import { findFixedOffsets, findStartOffsets, type StartOffset } from "./start-offsets.ts";
+import {
+  findFixedOffsets,
+  findStartOffsets,
+  type MemberStart,
+  type StartOffset,
+} from "./start-offsets.ts";
 
 /** What an owner needs of its consumer. */
 export interface PartitionOwnerOptions {
@@ -182,16 +188,11 @@ export class PartitionOwner {
     // end its loop.
     await this.#cluster.contact(this.#scope.signal);
     const isMember = assign === undefined && group !== undefined;
-    if (isMember && from === undefined && this.#commitsItself) await this.#claimNewTopics(group);
+    if (isMember && from === undefined) await this.#claimNewTopics(group);
     if (this.isClosing) return;
     this.#tick();
     if (isMember) this.#join(group);
     else await this.#addFixed(assign ?? []);
-  }
-
-  /** A program with manual commits may never commit, so as to begin at `from` each time. */
-  get #commitsItself(): boolean {
-    return this.#settings.commit !== "manual" || this.transform !== undefined;
   }
 
   async #claimNewTopics(group: string): Promise<void> {
@@ -262,13 +263,11 @@ export class PartitionOwner {
     const rules = {
       ...this.#settings,
       from: from ?? (this.#isNewGroup === true ? "earliest" : undefined),
-      commitsItself: this.#commitsItself,
       signal: this.#scope.signal,
     };
     const findStarts = async (sought: SoughtOffsets): Promise<readonly StartOffset[]> => {
       const found = await findStartOffsets(this.#cluster, partitions, { ...rules, sought });
-      const commitsStarts = rules.commitsItself && from !== "earliest" && isWanted();
-      return commitsStarts ? await this.#commitStarts(found) : found;
+      return isWanted() ? await this.#storeStarts(found) : found;
     };
     const positions = await this.#options.controls.addPartitions(partitions, findStarts, isWanted);
     if (positions.length === 0) return;
@@ -283,15 +282,24 @@ export class PartitionOwner {
   }
 
   /**
-   * Commits the start offsets of a new group before the first record. Otherwise a restart would
-   * begin at a later end, and skip the records that were not committed.
+   * Stores where the group begins, before the first record and however the consumer commits.
+   * Otherwise a restart would begin at a later end, and skip the records that were not committed.
    */
-  async #commitStarts(starts: readonly StartOffset[]): Promise<readonly StartOffset[]> {
-    const fresh = starts.filter(({ committed }) => committed < 0);
-    if (fresh.length === 0) return starts;
-    const offsets = fresh.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
-    const isStored = await this.#logFailure(this.committer?.commit(offsets, this.#scope.signal));
-    return isStored ? starts.map((each) => ({ ...each, committed: each.offset })) : starts;
+  async #storeStarts(starts: readonly MemberStart[]): Promise<readonly StartOffset[]> {
+    const offsets = starts.flatMap(({ unstored }) => unstored ?? []);
+    if (offsets.length === 0) return starts;
+    try {
+      await this.committer?.commit(offsets, this.#scope.signal);
+    } catch (thrown) {
+      // After an outage the assignment is applied again. Any other refusal is followed by a new one.
+      if (isOutage(thrown) || this.#scope.isClosed) throw thrown;
+      this.#warnOfFailedCommit(CodedError.from(thrown).message);
+      return starts;
+    }
+    return starts.map((each) => {
+      const place = each.unstored && groupPlaceOf({ metadata: "", ...each.unstored });
+      return typeof place === "number" ? { ...each, committed: place } : each;
+    });
   }
 
   async #revoke(partitions: readonly TopicPartition[]): Promise<void> {
@@ -374,14 +382,11 @@ export class PartitionOwner {
     await this.#logFailure(this.committer?.commitPassed(positions, this.#scope.signal));
   }
 
-  /** Resolves with whether the commit has succeeded. */
-  async #logFailure(committing: Promise<void> | undefined): Promise<boolean> {
+  async #logFailure(committing: Promise<void> | undefined): Promise<void> {
     try {
       await committing;
-      return true;
     } catch (thrown) {
       if (!this.#scope.isClosed) this.#warnOfFailedCommit(CodedError.from(thrown).message);
-      return false;
     }
   }
 

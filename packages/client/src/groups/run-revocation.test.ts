@@ -149,7 +149,7 @@ describe("a run whose partitions are revoked", () => {
     await until(() => events.filter((each) => each === "again").length === 4);
     expect(events.slice(0, 3)).toEqual(["begun", "FENCED_MEMBER_EPOCH", "again"]);
     expect(lost).toEqual(["lost"]);
-    expect(orders.group.offsets.size).toBe(0);
+    expect(orders.group.progress).toEqual([]);
     await consumer.close();
     await running;
   });
@@ -194,6 +194,6 @@ describe("a consumer's loop", () => {
       expect(consumer.signalOf(record).aborted).toBe(true);
       break;
     }
-    expect(orders.group.offsets.size).toBe(0);
+    expect(orders.group.progress).toEqual([]);
   });
 });

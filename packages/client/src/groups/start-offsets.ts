@@ -1,13 +1,19 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, FIRST_RECORD_METADATA, groupPlaceOf } from "@stratalog/base";
 import { fromPublicOffset } from "../core/public-offset.ts";
 import { type CursorOffsets, offsetsOfCursor } from "../replay/core/topic-cursor.ts";
-import { groupByTopic, partitionName, type TopicPartition } from "../core/topic-partition.ts";
+import {
+  groupByTopic,
+  partitionName,
+  type TopicPartition,
+  without,
+} from "../core/topic-partition.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { callCoordinator } from "../connection/group-calls.ts";
 import { listOffsets, type OffsetSpec, offsetSpecOf } from "../connection/list-offsets.ts";
 import { newestTopic } from "../replay/newest-topic.ts";
+import type { CommitOffset } from "./committer.ts";
 import type { AssignedPartition, ConsumerSettings } from "./consumer-options.ts";
-import { committedTopics, FIRST_RECORD_METADATA, isNewTo } from "./new-group.ts";
+import { committedTopics, isNewTo } from "./new-group.ts";
 import type { StartPoint } from "./start-point.ts";
 
 /** Where reading of a partition begins. */
@@ -17,6 +23,12 @@ export interface StartOffset extends TopicPartition {
   readonly committed: number;
   /** Whether a rule such as "earliest" has chosen the offset, because the reader had none. */
   readonly isByRule: boolean;
+}
+
+/** Where a member of a group begins in a partition. */
+export interface MemberStart extends StartOffset {
+  /** What the group must store, so that its next member begins there too. */
+  readonly unstored: CommitOffset | undefined;
 }
 
 /** Where reading begins without a usable offset. */
@@ -38,49 +50,49 @@ export function startSpecOf(
 export interface StartRules
   extends Omit<ResetRules, "from">,
     Pick<ConsumerSettings, "group" | "from" | "topics" | "topicPrefixes"> {
-  /** False if only the application commits, so that the group stores no start. */
-  readonly commitsItself: boolean;
   /** The offsets that the application has chosen, by the name of their partition. */
   readonly sought: ReadonlyMap<string, number>;
 }
 
 /**
  * The sought offsets, or else the group's committed ones. A partition without either begins at
- * `from`, unless it was created after the group: then it starts at its first record.
+ * `from`, unless the group reads it from its first record.
  */
 export async function findStartOffsets(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   rules: StartRules,
-): Promise<readonly StartOffset[]> {
-  const { group, from, sought, signal } = rules;
-  const { committed, fromFirst } =
+): Promise<readonly MemberStart[]> {
+  const { group, from = "earliest", sought, signal } = rules;
+  const { committed, fromFirst, metadata } =
     group === undefined ? NOTHING : await fetchStored(cluster, group, { partitions, signal });
   const missing = partitions.filter(
     (each) => !committed.has(partitionName(each)) && !sought.has(partitionName(each)),
   );
-  const isNew = (each: TopicPartition): boolean => fromFirst.has(partitionName(each));
-  const older = missing.filter((each) => !isNew(each));
-  if (from === undefined) await checkUnread(cluster, older, rules);
-  const found = new Map<string, number>();
-  for (const [some, rule] of [
-    [older, from ?? "earliest"],
-    [missing.filter(isNew), "earliest"],
-  ] as const) {
-    if (some.length === 0) continue;
-    for (const each of await resetOffsets(cluster, some, { ...rules, from: rule })) {
-      found.set(partitionName(each), each.offset);
+  const older = missing.filter((each) => !fromFirst.has(partitionName(each)));
+  if (rules.from === undefined) await checkUnread(cluster, older, rules);
+  const lookUp = async (some: readonly TopicPartition[], at: ResetRules["from"]) => {
+    const found = some.length > 0 ? await resetOffsets(cluster, some, { ...rules, from: at }) : [];
+    return new Map(found.map((each) => [partitionName(each), each.offset]));
+  };
+  const chosen = await lookUp(from === "earliest" ? [] : older, from);
+  const firsts = await lookUp(from === "latest" ? without(missing, older) : missing, "earliest");
+  return partitions.map(({ topic, partition }) => {
+    const key = partitionName({ topic, partition });
+    const [known, first] = [committed.get(key), firsts.get(key)];
+    const byRule = chosen.get(key) ?? first;
+    const offset = sought.get(key) ?? known ?? byRule ?? 0;
+    const start = { topic, partition, offset, committed: known ?? -1 };
+    const isByRule = byRule !== undefined;
+    if (known !== undefined || metadata.get(key) === FIRST_RECORD_METADATA) {
+      return { ...start, isByRule, unstored: undefined };
     }
-  }
-  return partitions.map((each) => {
-    const key = partitionName(each);
-    const known = committed.get(key);
-    return {
-      ...each,
-      offset: sought.get(key) ?? known ?? found.get(key) ?? 0,
-      committed: known ?? -1,
-      isByRule: found.has(key),
-    };
+    // A `from` before the first record is no position whose records could be missed later.
+    const isFirst = isByRule
+      ? first !== undefined && offset <= first
+      : fromFirst.has(key) || rules.from === "earliest";
+    const place = isFirst ? { offset: 0, metadata: FIRST_RECORD_METADATA } : { offset };
+    return { ...start, isByRule, unstored: { topic, partition, ...place } };
   });
 }
 
@@ -93,14 +105,11 @@ async function checkUnread(
   partitions: readonly TopicPartition[],
   rules: StartRules,
 ): Promise<void> {
-  const { group = "", commitsItself, signal } = rules;
+  const { group = "", signal } = rules;
   if (partitions.length === 0) return;
-  let doubtful = partitions;
-  if (commitsItself) {
-    const known = await committedTopics(cluster, group, signal);
-    doubtful = partitions.filter(({ topic }) => !isNewTo(rules, known, topic));
-    if (doubtful.length === 0) return;
-  }
+  const known = await committedTopics(cluster, group, signal);
+  const doubtful = partitions.filter(({ topic }) => !isNewTo(rules, known, topic));
+  if (doubtful.length === 0) return;
   const offsetsAt = (at: OffsetSpec) =>
     listOffsets(
       cluster,
@@ -110,10 +119,9 @@ async function checkUnread(
   const [starts, ends] = await Promise.all([offsetsAt("earliest"), offsetsAt("latest")]);
   const used = ends.find(({ offset }, index) => offset > (starts[index]?.offset ?? offset));
   if (used === undefined) return;
-  const why = commitsItself ? "is not new" : "commits manually";
   throw new CodedError(
     "INVALID_CONFIG",
-    `group ${group} ${why} and has no offset in ${partitionName(used)}, which has records: ` +
+    `group ${group} is not new and has no offset in ${partitionName(used)}, which has records: ` +
       'create the consumer with from: "earliest" to read them, or from: "latest" to skip them',
     { details: { topic: used.topic, partition: used.partition } },
   );
@@ -224,10 +232,9 @@ export async function fetchStored(
   const committed = new Map<string, number>();
   const fromFirst = new Set<string>();
   for (const each of response.offsets) {
-    if (each.offset === 0 && each.metadata === FIRST_RECORD_METADATA)
-      fromFirst.add(partitionName(each));
-    else if (each.offset >= 0) committed.set(partitionName(each), each.offset);
-    else if (each.fromFirst) fromFirst.add(partitionName(each));
+    const place = groupPlaceOf(each);
+    if (place === "first") fromFirst.add(partitionName(each));
+    else if (place !== undefined) committed.set(partitionName(each), place);
   }
   const metadata = new Map(response.offsets.map((each) => [partitionName(each), each.metadata]));
   return { committed, fromFirst, metadata };

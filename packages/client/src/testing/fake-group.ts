@@ -1,5 +1,5 @@
 import type { ServerDuplexStream } from "@grpc/grpc-js";
-import { CodedError } from "@stratalog/base";
+import { CodedError, groupPlaceOf } from "@stratalog/base";
 import {
   type CommitOffsetsRequest,
   type FetchOffsetsRequest,
@@ -61,6 +61,13 @@ export class FakeGroup {
       // The definition's decoder made these messages.
       broker.groupSession = (call) => this.#onSession(call as Session);
     }
+  }
+
+  /** The offsets without those that only say that the group begins at the first record. */
+  get progress(): readonly (readonly [string, number])[] {
+    return [...this.offsets].filter(([name, offset]) => {
+      return groupPlaceOf({ offset, metadata: this.#metadata.get(name) ?? "" }) !== "first";
+    });
   }
 
   /** Removes a member, as a session timeout does. */

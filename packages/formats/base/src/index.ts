@@ -44,6 +44,7 @@ export {
 export { briefRetentionWarning, changeInWords, retentionInWords } from "./change-in-words.ts";
 export { formatBytes } from "./format-bytes.ts";
 export * from "./group-lag.ts";
+export * from "./group-place.ts";
 export {
   decodeJson,
   encodeJson,

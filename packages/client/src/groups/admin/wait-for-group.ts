@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, groupPlaceOf } from "@stratalog/base";
 import { partitionName } from "../../core/topic-partition.ts";
 import { goalsOf, type ReadGoal, type Written } from "../../core/written.ts";
 import type { Cluster } from "../../connection/cluster.ts";
@@ -176,7 +176,10 @@ async function askWhenDue(
   try {
     // Unlike a fetch of the offsets, a description does not wait for the group's transactions.
     const { offsets, hasHiddenTopics = false } = await askForGroup(cluster, groupId, signal);
-    const byName = new Map(offsets.map((each) => [partitionName(each), each.offset]));
+    const passed = offsets.filter(
+      ({ offset, metadata }) => groupPlaceOf({ offset: Number(offset), metadata }) !== "first",
+    );
+    const byName = new Map(passed.map((each) => [partitionName(each), each.offset]));
     return { offsets: byName, hasHiddenTopics };
   } catch (thrown) {
     const error = CodedError.from(thrown);

@@ -109,8 +109,8 @@ export interface Group {
   readonly topics: ReadonlyMap<TopicId, SubscribedTopic>;
   /**
    * Topics that the group has begun to read, with their number of partitions at that time.
-   * Partitions from that number on are newer: without an offset they are read from their first
-   * record. Stays when the members leave; removed with the topic or its offsets.
+   * Partitions from that number on are read from their first record if they have no offset, so 0
+   * says that of the whole topic. Stays when the members leave; removed with the topic or its offsets.
    */
   readonly begun: ReadonlyMap<TopicId, number>;
   /** A map that is cheap to copy, because one rebalance changes many members with a record each. */

@@ -1,7 +1,8 @@
-import { type GroupId, type MemberId, PersistentMap, type TopicId } from "@stratalog/base";
+import type { GroupId, MemberId, TopicId } from "@stratalog/base";
 import { assign } from "./assignors/assign.ts";
 import type { AssignorMember } from "./assignors/assignor.ts";
 import { preferredAssignor } from "./assignors/preferred-assignor.ts";
+import { beginTopics, type BeginningCause } from "./begin-topics.ts";
 import type { GroupContext } from "./commands/command-result.ts";
 import type { Draft } from "./draft.ts";
 import { type Group, type Member, membersById, type SubscribedTopic, wantsTopic } from "./group.ts";
@@ -11,8 +12,6 @@ import { type PartitionKey, partitionsByTopic } from "./partition-key.ts";
 import { ownsTarget, reconcileMember } from "./reconcile.ts";
 import type { TopicsView } from "./topics-view.ts";
 
-const NOBODY: Pick<Group, "members"> = { members: PersistentMap.empty() };
-
 /** The members that can be sent an assignment now. */
 interface Audience extends Pick<GroupContext, "canTell"> {
   /** The members whose own commands are being handled. */
@@ -20,14 +19,12 @@ interface Audience extends Pick<GroupContext, "canTell"> {
 }
 
 /** The reason for a rebalance and the current topics. */
-export interface RebalanceCause extends GroupContext, Audience {
+export interface RebalanceCause extends GroupContext, Audience, BeginningCause {
   /**
    * members: a member joined, left or changed its subscription. topics: the cluster's topics
    * changed, which may or may not affect this group.
    */
   readonly reason: "members" | "topics";
-  /** For "members": the group before the change, or an explicit undefined if a join created it. */
-  readonly before?: Group | undefined;
 }
 
 /**
@@ -45,29 +42,6 @@ export function rebalance(draft: Draft, groupId: GroupId, change: RebalanceCause
   if (assignor !== group.assignor) draft.add({ type: "assignor-changed", groupId, assignor });
   retarget(draft, groupId, { epoch, view: change.topics });
   reconcile(draft, groupId, change);
-}
-
-/**
- * Records how many partitions each topic has when the group begins to read it. Partitions added
- * later are read from their first record. A topic that members subscribed to before it existed is
- * recorded with 0, so that this holds for all of its partitions.
- */
-function beginTopics(
-  draft: Draft,
-  group: Group,
-  topics: readonly SubscribedTopic[],
-  cause: RebalanceCause,
-): void {
-  // Only earlier subscriptions can have waited for a topic, not the one that is joining now.
-  const { members } = "before" in cause ? (cause.before ?? NOBODY) : group;
-  const waiting = [...members.values()];
-  const begun = topics.flatMap(({ topicId, name, partitionCount }) => {
-    if (group.begun.has(topicId)) return [];
-    const isAwaited = waiting.some((member) => wantsTopic(member, name, cause.topics));
-    return [{ topicId, partitionCount: isAwaited ? 0 : partitionCount }];
-  });
-  if (begun.length === 0) return;
-  draft.add({ type: "topics-begun", groupId: group.groupId, topics: begun });
 }
 
 /**

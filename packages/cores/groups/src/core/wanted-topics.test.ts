@@ -1,4 +1,4 @@
-import type { GroupId, MemberId, TopicId } from "@stratalog/base";
+import { FIRST_RECORD_METADATA, type GroupId, type MemberId, type TopicId } from "@stratalog/base";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { describeGroup } from "./describe.ts";
 import { emptyGroups, type Group, type GroupsState, isLaterPartition } from "./group.ts";
@@ -53,7 +53,7 @@ function attempt(command: GroupCommand): string {
 
 function join(
   memberId: MemberId,
-  subscriptions: { readonly topics?: string[]; readonly prefixes?: string[] },
+  subscriptions: { readonly topics?: string[]; readonly prefixes?: string[]; fromFirst?: boolean },
   groupId = GROUP,
 ): string {
   return attempt({
@@ -69,6 +69,7 @@ function join(
     rebalanceTimeoutMs: 60_000,
     assignor: "uniform",
     owned: new Set(),
+    newTopicsFromFirst: subscriptions.fromFirst ?? false,
   });
 }
 
@@ -158,6 +159,57 @@ describe("partitions that were added after the group began to read their topic",
     join(A, { topics: ["orders"] });
     attempt({ type: "topics-changed", deleted: [id("orders")] });
     expect(group().begun.size).toBe(0);
+  });
+});
+
+describe("a member that reads new topics from their first record", () => {
+  const BOTH = { topics: ["orders", "payments"], fromFirst: true };
+
+  function commitFromOutside(topic: string, offset: number, metadata = ""): void {
+    const offsets = [{ topic, partition: 0, offset, metadata }];
+    expect(attempt({ type: "commit-offsets", groupId: GROUP, offsets })).toBe("accepted");
+  }
+
+  beforeEach(() => void topics.set("payments", 2));
+
+  it("begins a further topic in its join, and no topic that the group has begun", () => {
+    join(A, { topics: ["orders"] });
+    join(B, BOTH);
+    expect([later("orders"), later("payments")]).toEqual([[], [0, 1]]);
+  });
+
+  it("begins the topics that it has claimed before its join", () => {
+    commitFromOutside("orders", 0, FIRST_RECORD_METADATA);
+    join(A, BOTH);
+    expect([later("orders"), later("payments")]).toEqual([
+      [0, 1, 2],
+      [0, 1],
+    ]);
+  });
+
+  it("begins no topic of a group whose offsets have all come from outside", () => {
+    commitFromOutside("orders", 5);
+    join(A, BOTH);
+    expect([later("orders"), later("payments")]).toEqual([[], []]);
+  });
+
+  it("begins no topic in which the group has an offset", () => {
+    join(A, { topics: ["orders"] });
+    attempt({ type: "leave", groupId: GROUP, memberId: A });
+    commitFromOutside("payments", 5);
+    join(A, BOTH);
+    expect(later("payments")).toEqual([]);
+  });
+
+  it("begins a topic again once its offsets have been deleted", () => {
+    join(A, { topics: BOTH.topics });
+    attempt({ type: "leave", groupId: GROUP, memberId: A });
+    commitFromOutside("orders", 5);
+    commitFromOutside("payments", 5);
+    const partitions = [{ topic: "payments", partitions: [0, 1] }];
+    attempt({ type: "delete-offsets", groupId: GROUP, partitions, readByClassic: [] });
+    join(A, BOTH);
+    expect([later("orders"), later("payments")]).toEqual([[], [0, 1]]);
   });
 });
 

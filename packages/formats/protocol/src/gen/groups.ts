@@ -129,6 +129,12 @@ export interface GroupJoin {
    * member: UNKNOWN_MEMBER in `fenced`. 0, the default: the member enforces it itself.
    */
   readonly maxPollIntervalMs: number;
+  /**
+   * The member has no start setting of its own. Subscribed topics that the group has never read
+   * then get `from_first` in all partitions, whichever member comes to own them. It has no effect
+   * in a group whose offsets come from classic Kafka clients or only from outside. Default false.
+   */
+  readonly newTopicsFromFirst: boolean;
 }
 
 /** The partitions that the member owns after it applied an assignment. */
@@ -198,8 +204,9 @@ export interface PartitionOffset {
   readonly metadata: string;
   /**
    * In responses with offset -1: the partition or its topic was created after the group had
-   * subscribed, or a Kafka client has reset the group to "earliest". Start at its earliest record,
-   * regardless of the client's start setting; otherwise records are skipped. Ignored in requests.
+   * subscribed, the topic was begun with `new_topics_from_first`, or a Kafka client has reset the
+   * group to "earliest". Start at its earliest record, regardless of the client's start setting;
+   * otherwise records are skipped. Ignored in requests.
    */
   readonly fromFirst: boolean;
 }

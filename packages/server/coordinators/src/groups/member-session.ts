@@ -310,6 +310,7 @@ function joinCommand({ replica, groupId, memberId }: Membership, join: MemberJoi
     ...(join.topicPrefixes === undefined ? {} : { prefixes: join.topicPrefixes }),
     sessionTimeoutMs: join.sessionTimeoutMs,
     rebalanceTimeoutMs: join.rebalanceTimeoutMs,
+    ...(join.newTopicsFromFirst === true && { newTopicsFromFirst: true }),
     ...assignorChoice(join.assignor),
     owned,
   };

@@ -29,6 +29,8 @@ export interface MemberJoin {
   readonly rebalanceTimeoutMs: number;
   /** Longest time that the member may work on one record; undefined: the client enforces it. */
   readonly maxPollIntervalMs?: number;
+  /** Whether the group reads this member's topics from their first record if they are new to it. */
+  readonly newTopicsFromFirst?: boolean;
   readonly owned: readonly NamedPartitions[];
   readonly clientId: string;
   /** Address of the member's client. */

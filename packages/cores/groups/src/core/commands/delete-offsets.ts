@@ -1,4 +1,4 @@
-import { accept, type GroupId, refuse } from "@stratalog/base";
+import { accept, type GroupId, refuse, type TopicId } from "@stratalog/base";
 import { type Group, type GroupsState, wantsTopic } from "../group.ts";
 import { type PartitionKey, parsePartitionKey, partitionsByTopic } from "../partition-key.ts";
 import type { GroupRecord } from "../records.ts";
@@ -54,7 +54,17 @@ export function handleDeleteOffsets(
     groupId,
     partitions: partitionsByTopic(keys),
   };
-  return accept([deleted], { subscribed });
+  return accept([deleted, ...forgetEmptied(group, keys)], { subscribed });
+}
+
+/** A topic that loses all its offsets is new to the group again, or no consumer could begin it. */
+function forgetEmptied(group: Group, deleted: readonly PartitionKey[]): readonly GroupRecord[] {
+  const topicsOf = (keys: Iterable<PartitionKey>): Set<TopicId> =>
+    new Set(Array.from(keys, (key) => parsePartitionKey(key).topicId));
+  const kept = topicsOf(new Set(group.offsets.keys()).difference(new Set(deleted)));
+  const topicIds = [...topicsOf(deleted).difference(kept).intersection(group.begun)].toSorted();
+  if (topicIds.length === 0) return [];
+  return [{ type: "topics-forgotten", groupId: group.groupId, topicIds }];
 }
 
 /**

@@ -20,6 +20,8 @@ export interface Join extends Subscription {
   /** The assignor of a group that this join creates. Later only `preference` counts. */
   readonly assignor: AssignorName;
   readonly owned: ReadonlySet<PartitionKey>;
+  /** Whether the group reads this member's topics from their first record if they are new to it. */
+  readonly newTopicsFromFirst?: boolean;
 }
 
 /** The member has joined. Its partitions follow with the assignment. */

@@ -67,15 +67,18 @@ export function handleMemberBatch(
   const begun = commands.map((command) => begin(draft, command, context));
   const steps = begun.filter((step) => "needs" in step);
   const askers = new Set<MemberId>();
-  for (const [index, { type, memberId }] of commands.entries()) {
+  const fromFirst: Join[] = [];
+  for (const [index, command] of commands.entries()) {
+    const { type, memberId } = command;
     const step = present(begun[index], "the step of a command");
+    if (type === "join" && "needs" in step && command.newTopicsFromFirst) fromFirst.push(command);
     const asks = type === "join" || type === "poll" || type === "report";
     if (asks && "needs" in step && step.needs !== "nothing") askers.add(memberId);
   }
   const audience = { ...context, askers };
   if (steps.some(({ needs }) => needs === "rebalance")) {
     const before = state.groups.get(groupId);
-    rebalance(draft, groupId, { ...audience, reason: "members", before });
+    rebalance(draft, groupId, { ...audience, reason: "members", before, fromFirst });
     if (draft.group(groupId).members.size === 0) {
       draft.add({ type: "group-emptied", groupId, atMs: context.nowMs });
     }

@@ -89,6 +89,7 @@ function memberJoin(join: WireJoin, clientAddress: string): MemberJoin {
     sessionTimeoutMs: numberFromWire(join.sessionTimeoutMs, SESSION_TIMEOUT_MS),
     rebalanceTimeoutMs: numberFromWire(join.rebalanceTimeoutMs, REBALANCE_TIMEOUT_MS),
     ...(join.maxPollIntervalMs === 0 ? {} : { maxPollIntervalMs: join.maxPollIntervalMs }),
+    ...(join.newTopicsFromFirst && { newTopicsFromFirst: true }),
     owned: partitionsFromWire(join.owned),
     clientId: join.clientId,
     clientAddress,
