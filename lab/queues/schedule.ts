@@ -25,8 +25,6 @@ export const schedule: Scenario = {
     }
     const [tick] = await client.queue({ name: TICKS }).schedules();
     const times = await firedTimes(client);
-    say(
-      `${times.length} times fired, none twice; ${tick?.skippedCount} skipped, ${tick?.missedCount} missed`,
-    );
+    say(`${times.length} times fired, none twice; ${tick?.missedCount} missed`);
   },
 };

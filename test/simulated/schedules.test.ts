@@ -17,9 +17,9 @@ async function tickingCluster(joiners = 0) {
   const ticks = {
     cluster,
     [Symbol.dispose]: () => cluster[Symbol.dispose](),
-    set(partition: number) {
+    set(partition: number, cron = "* * * * * *") {
       const key = KEYS.find((each) => partitionOfKey(each, partitionCount) === partition)!;
-      const schedule = { name: "tick", cron: "* * * * * *", job: { key, value: key, headers: [] } };
+      const schedule = { name: "tick", cron, job: { key, value: key, headers: [] } };
       return cluster.settled(cluster.services.schedules.set(QUEUE, schedule, CALL));
     },
     configure(set: Readonly<Record<string, string>>) {
@@ -74,10 +74,32 @@ describe("a schedule", () => {
     }
     await cluster.crashAndRestart();
     await cluster.pass(5_000);
-    const { runCount, skippedCount, missedCount, nextMs } = (await ticks.status())!;
+    const { runCount, missedCount, nextMs } = (await ticks.status())!;
     const times = await ticks.times();
     expect([times.length, new Set(times).size]).toEqual([runCount, runCount]);
-    expect(runCount + skippedCount + missedCount).toBe((nextMs! - times[0]!) / 1_000);
+    expect(runCount + missedCount).toBe((nextMs! - times[0]!) / 1_000);
+  });
+
+  it("runs the newest time of a rolling restart that its job has outlasted", async () => {
+    using ticks = await tickingCluster();
+    const { cluster } = ticks;
+    await ticks.set(0, "0 * * * * *");
+    await ticks.work(61);
+    await cluster.pass(60_000);
+    const before = (await ticks.status())!;
+    for (const id of [1, 2, 3]) {
+      cluster.crash(id);
+      await cluster.pass(10_000);
+      await cluster.start(id);
+      await cluster.pass(35_000);
+    }
+    await ticks.work(1);
+    const { runCount, missedCount, lastRun, nextMs } = (await ticks.status())!;
+    expect(runCount).toBe(before.runCount + 1);
+    expect(nextMs! - lastRun!.scheduledMs).toBe(60_000);
+    const passedCount = (lastRun!.scheduledMs - before.lastRun!.scheduledMs) / 60_000;
+    expect(passedCount).toBeGreaterThan(1);
+    expect(missedCount - before.missedCount).toBe(passedCount - 1);
   });
 
   it("follows its key to another partition, and ends with its removal or its queue", async () => {

@@ -90,17 +90,26 @@ describe("a daily schedule on the virtual clock", () => {
     expect(runs).toHaveLength(28);
   });
 
-  it("skips the days on which its handler blocks", async () => {
+  it("adds one job for the days on which its handler blocks", async () => {
     const { cluster, queue, runs, work } = await nightly();
     const gate = Promise.withResolvers<void>();
     await work(() => gate.promise);
     await cluster.advance(7 * DAY_MS);
     expect(await queue.schedules()).toMatchObject([
-      { runCount: 1, skippedCount: 6, lastSkippedMs: Date.parse("2025-06-17T00:30Z") },
+      { runCount: 1, nextRunMs: Date.parse("2025-06-12T00:30Z") },
     ]);
     gate.resolve();
+    await expect.poll(() => runs).toEqual(["11T00:30", "17T00:30"]);
     await cluster.advance(DAY_MS);
-    expect(runs).toEqual(["11T00:30", "18T00:30"]);
+    await expect.poll(() => runs).toEqual(["11T00:30", "17T00:30", "18T00:30"]);
+    expect(await queue.schedules()).toMatchObject([{ runCount: 3, missedCount: 5 }]);
+  });
+
+  it("runs the newest night once its workers are back", async () => {
+    const { cluster, runs, work } = await nightly();
+    await cluster.advance(3 * DAY_MS);
+    await work();
+    await expect.poll(() => runs).toEqual(["11T00:30", "13T00:30"]);
   });
 
   it("adds one job for all times at which the broker was down", async () => {

@@ -93,8 +93,9 @@ function leadersFirst(probes: readonly ScheduleProbe[]): readonly ScheduleProbe[
 
 function reasonToWait({ isLed, job, nextMs }: ScheduleProbe, nowMs: number): string | undefined {
   if (!isLed) return "an election";
-  if (job !== undefined && job.timeMs <= nowMs)
-    return `job ${job.offset}, attempt ${job.failedCount + 1}`;
+  // A time that is due waits for this job, so only the job is a reason.
+  if (job !== undefined)
+    return job.timeMs <= nowMs ? `job ${job.offset}, attempt ${job.failedCount + 1}` : undefined;
   return nextMs !== undefined && nextMs <= nowMs ? `the time ${nextMs}` : undefined;
 }
 

@@ -9,7 +9,7 @@ export const TICKS = "ticks";
 
 /** Starts a schedule that fires every second, and a worker that runs until the client closes. */
 export async function startTicking(log: Stratalog): Promise<void> {
-  // A job whose delivery is lost with its broker stays locked, and times are skipped meanwhile.
+  // A job whose delivery is lost with its broker stays locked, and the schedule waits for it.
   await log.admin().createQueue({ name: TICKS, partitions: 1, lockMs: 2_000, backoffMs: 100 });
   const queue = log.queue({ name: TICKS });
   await queue.schedule({ name: "tick", cron: "* * * * * *", value: "tock" });

@@ -24,7 +24,7 @@ test("a schedule is set, shown, run and deleted from the command line", async ()
   await cluster.advance(3 * 86_400_000);
 
   const row =
-    /nightly +@daily +Europe\/Berlin +2025-06-14 00:00:00 +2025-06-11 00:00:00 +0\/0 +1 +2 +0/;
+    /nightly +@daily +Europe\/Berlin +2025-06-12 00:00:00 +2025-06-11 00:00:00 +0\/0 +1 +0$/m;
   expect((await queue("schedules reports")).stdout).toMatch(row);
   expect((await queue("describe reports")).stdout).toMatch(row);
   const { schedules } = JSON.parse((await queue("describe reports --json")).stdout);

@@ -54,13 +54,15 @@ describe.skipIf(!canUseBrowser())("a queue in the console", () => {
     await cluster?.stop();
   });
 
-  it("shows schedules with their last job and their skips, and removes one", async () => {
+  it("shows schedules with their last job and a time that waits for it, and removes one", async () => {
     const queue = await createQueue({ name: "reports" });
     await tab.go("queues/reports/schedules");
     await tab.sees(/No schedules[^]*queue schedule reports nightly --cron '30 2 \* \* \*'/);
     await queue.schedule({ name: TAG, everyMs: 1_000, value: "" });
     await queue.schedule({ name: "leap", cron: "0 0 29 2 *", timeZone: "Asia/Tokyo", value: "" });
-    await tab.sees(/Job 0\/0\s+[\d-]+ [\d:]+\s+1\s+[1-9][^]*0 0 29 2 \* in Asia\/Tokyo[^]*Not yet/);
+    await tab.sees(
+      /Due\s+[\d-]+ [\d:]+\s+Job 0\/0\s+[\d-]+ [\d:]+\s+1\s+0[^]*0 0 29 2 \* in Asia\/Tokyo[^]*Not yet/,
+    );
     await expectAccessible(tab);
     await tab.front.getByRole("link", { name: "Job 0/0" }).click();
     await tab.sees("schedule.name");

@@ -15,7 +15,7 @@ export class ScheduleMetrics {
 
   count(queue: string, outcome: ScheduleOutcome, count: number): void {
     const name = this.#times.has(queue) || this.#times.size < QUEUES_MAX ? queue : OTHERS;
-    const counts = this.#times.getOrInsert(name, { added: 0, skipped: 0, missed: 0 });
+    const counts = this.#times.getOrInsert(name, { added: 0, missed: 0 });
     counts[outcome] += count;
   }
 
@@ -24,9 +24,8 @@ export class ScheduleMetrics {
     metrics.addLabelledCounter({
       name: "queue_schedule_times",
       help:
-        "Scheduled times by outcome: added as a job, skipped because the previous job was " +
-        `unfinished, or missed in an outage. Queues beyond the first ${QUEUES_MAX} are counted ` +
-        "without a name.",
+        "Scheduled times by outcome: added as a job, or missed, so that a later job stands for " +
+        `them. Queues beyond the first ${QUEUES_MAX} are counted without a name.`,
       labels: ["queue", "outcome"],
       read: () => this.#readTimes(image()),
     });

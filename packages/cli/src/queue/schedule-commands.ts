@@ -20,7 +20,7 @@ Examples:
   strata queue schedule checks ping --every 5m
 
 A cron pattern has the fields minute, hour, day of month, month and day of week. An optional sixth
-field comes first, and is the second. A time is skipped while the previous job is unfinished.
+field comes first, and is the second. A time waits while the previous job is unfinished.
 
 The command replaces the whole schedule, so repeat the options that you want to keep. It takes the
 value from --value, and does not read standard input.`;
@@ -37,8 +37,9 @@ Examples:
   strata queue schedules reports
   strata queue schedules reports -o json
 
-Times are shown in each schedule's time zone, and in UTC for intervals. A time is skipped while the
-previous job is unfinished, and missed during an outage. The JSON output also has each job's content.`,
+Times are shown in each schedule's time zone, and in UTC for intervals. A next run in the past waits
+for the last job. A time is missed if the next one comes before it has a job, and one job then stands
+for both. The JSON output also has each job's content.`,
     )
     .action(async (name: string, options: FormatOptions & QueueNameOptions) => {
       const { runSchedules } = await import("./run-schedules.ts");

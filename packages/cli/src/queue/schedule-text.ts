@@ -8,17 +8,7 @@ import { addressOf } from "./queue-text.ts";
 /** A table of schedules, followed by a line for each one that cannot add its job. */
 export function schedulesText(schedules: readonly Schedule[]): string {
   const table = formatTable(
-    [
-      "schedule",
-      "when",
-      "time zone",
-      "next run",
-      "last run",
-      "last job",
-      "runs",
-      "skipped",
-      "missed",
-    ],
+    ["schedule", "when", "time zone", "next run", "last run", "last job", "runs", "missed"],
     schedules.map((each) => [
       each.name,
       timingText(each),
@@ -27,8 +17,7 @@ export function schedulesText(schedules: readonly Schedule[]): string {
       timeText(each.lastRun?.scheduledMs, each),
       each.lastRun === undefined ? "-" : addressOf(each.lastRun),
       each.runCount,
-      each.skippedCount,
-      each.missedCount,
+      each.skippedCount + each.missedCount,
     ]),
   );
   const problems = schedules.flatMap(({ name, error }) =>

@@ -46,7 +46,6 @@ const SCHEDULES_COVERED = [
   "schedule fired after a replica move",
   "schedule fired after a jump ahead",
   "schedule fired after a jump back",
-  "schedule skipped a time",
   "schedule missed a time",
   "schedule announcement void",
   "schedule resumed",

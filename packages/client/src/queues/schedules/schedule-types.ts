@@ -28,8 +28,9 @@ export interface ScheduleSummary {
   /** The interval, or undefined for a cron pattern. */
   readonly everyMs: number | undefined;
   /**
-   * The next scheduled time, in milliseconds since 1970. Undefined if no time is left. In the
-   * result of `schedule`, it is also undefined if the partition's leader did not answer.
+   * The next scheduled time, in milliseconds since 1970. It is in the past while it waits for the
+   * previous job, and undefined if no time is left. In the result of `schedule`, it is also
+   * undefined if the partition's leader did not answer.
    */
   readonly nextRunMs: number | undefined;
 }
@@ -40,11 +41,11 @@ export interface Schedule<Key = Uint8Array, Value = Uint8Array> extends Schedule
   readonly lastRun: ScheduleRun | undefined;
   /** The number of jobs that it has added. */
   readonly runCount: number;
-  /** The number of times that were skipped because the previous job was unfinished. */
+  /** The number of times that brokers before 0.12.0 skipped behind an unfinished job. */
   readonly skippedCount: number;
-  /** The latest skipped time, in milliseconds since 1970. */
+  /** The latest of those times, in milliseconds since 1970. */
   readonly lastSkippedMs: number | undefined;
-  /** The number of times that got no job of their own because of an outage. */
+  /** The number of times that got no job of their own, so that a later job stands for them. */
   readonly missedCount: number;
   /** Why the broker cannot add the job that is due, such as QUEUE_FULL. It keeps trying. */
   readonly error: JobError | undefined;

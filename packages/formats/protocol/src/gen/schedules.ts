@@ -110,17 +110,20 @@ export interface Schedule {
 
 /** What a schedule has done. Times are in milliseconds since 1970. */
 export interface ScheduleStatus {
-  /** The next time. In the past while there is a failure; absent if no time is left. */
+  /**
+   * The next time. In the past while the previous job is unfinished, or there is a failure; absent
+   * if no time is left.
+   */
   readonly nextMs?: number;
   /** Absent before the first job. */
   readonly lastRun: ScheduleRun | null;
   /** Number of jobs that it has added. */
   readonly runCount: number;
-  /** Number of times that were skipped because the previous job was unfinished. */
+  /** Number of times that brokers before 0.12.0 dropped because the previous job was unfinished. */
   readonly skippedCount: number;
   /** The latest of those times. */
   readonly lastSkippedMs?: number;
-  /** Number of times that got no job of their own because of an outage. */
+  /** Number of times that got no job of their own, so that a later job stands for them. */
   readonly missedCount: number;
   /** Present while the broker cannot add the job that is due. It keeps trying. */
   readonly failure: ScheduleFailure | null;

@@ -98,7 +98,6 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       schedules: defineSchedulePart(options.queues, number, {
         topic: currentTopic,
         isImporting: () => config.isImporting,
-        isDiskFull: () => replicaOptions.pressure() === "full",
         parts: (): ScheduleNeighbours => parts,
       }),
       archive: defineArchivePart(archives, currentTopic, {

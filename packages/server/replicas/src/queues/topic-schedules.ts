@@ -17,7 +17,6 @@ export interface ScheduleNeighbours {
 interface CurrentReplica {
   readonly topic: () => TopicImage;
   readonly isImporting: () => boolean;
-  readonly isDiskFull: () => boolean;
   readonly parts: () => ScheduleNeighbours;
 }
 
@@ -25,7 +24,7 @@ interface CurrentReplica {
 export function defineSchedulePart(
   options: SharedScheduleOptions,
   partition: number,
-  { topic, isImporting, isDiskFull, parts }: CurrentReplica,
+  { topic, isImporting, parts }: CurrentReplica,
 ): PartDefinition<SchedulePart> {
   const produce = (request: ProduceRequest) => {
     if (!isImporting()) return parts().keys.produce(request);
@@ -37,8 +36,7 @@ export function defineSchedulePart(
   const isResting = (): boolean => topic().deletion !== undefined;
   const settingsOf = followSchedules(partition);
   return {
-    create: (context) =>
-      new SchedulePart(context, { ...options, queues, produce, isDiskFull, isResting }),
+    create: (context) => new SchedulePart(context, { ...options, queues, produce, isResting }),
     settings: () => settingsOf(topic()),
   };
 }

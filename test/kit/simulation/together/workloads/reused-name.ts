@@ -184,7 +184,7 @@ class Story {
 
   async #awaitScheduledJob(name: string, schedule: string): Promise<void> {
     const queue = this.#log.queue({ name });
-    // A schedule skips its times while its last job waits.
+    // A schedule adds no job while its last one waits.
     await this.#step("a purge", () => queue.purge());
     const count = async (): Promise<number> => (await queue.counts()).waiting;
     while ((await this.#step("a count of jobs", count)) === 0) await this.#process.sleep(RETRY_MS);

@@ -57,14 +57,12 @@ export function startedMark(
   };
 }
 
-/** The history that users see. It has a predecessor's job only once that has cost a time. */
-export function shownHistory({ history }: ScheduleMark): ScheduleHistory {
-  return history.runCount + history.skippedCount > 0 ? history : { ...history, lastRun: undefined };
-}
-
-export function skippedMark(mark: ScheduleMark, due: DueTime): ScheduleMark {
-  const skippedCount = mark.history.skippedCount + 1;
-  return advanced(mark, due, { skippedCount, lastSkippedMs: due.timeMs });
+/** The history that users see. It has a predecessor's job only while a due time waits for that. */
+export function shownHistory(
+  { history }: ScheduleMark,
+  { isDue }: { readonly isDue: boolean },
+): ScheduleHistory {
+  return history.runCount > 0 || isDue ? history : { ...history, lastRun: undefined };
 }
 
 export function firedMark(
@@ -72,16 +70,11 @@ export function firedMark(
   due: DueTime,
   job: { readonly addedMs: number; readonly offset: number },
 ): ScheduleMark {
-  const runCount = mark.history.runCount + 1;
-  return advanced(mark, due, { runCount, lastRun: { scheduledMs: due.timeMs, ...job } });
-}
-
-function advanced(
-  mark: ScheduleMark,
-  due: DueTime,
-  change: Partial<ScheduleHistory>,
-): ScheduleMark {
-  const missedCount = mark.history.missedCount + due.missedCount;
-  const history = { ...mark.history, ...change, missedCount };
+  const history = {
+    ...mark.history,
+    runCount: mark.history.runCount + 1,
+    missedCount: mark.history.missedCount + due.missedCount,
+    lastRun: { scheduledMs: due.timeMs, ...job },
+  };
   return { ...mark, usedTimes: withUsedTime(mark.usedTimes, due.timeMs), history };
 }

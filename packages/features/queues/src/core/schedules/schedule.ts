@@ -51,7 +51,7 @@ export interface ScheduleRun {
 export interface ScheduleHistory {
   readonly lastRun?: ScheduleRun | undefined;
   readonly runCount: number;
-  /** Times at which the previous job was unfinished. */
+  /** Times that a leader before 0.12.0 dropped, because the previous job was unfinished. */
   readonly skippedCount: number;
   readonly lastSkippedMs?: number | undefined;
   /** Times that a later one replaced, because no job could be added before that was due too. */
@@ -59,13 +59,13 @@ export interface ScheduleHistory {
 }
 
 export interface ScheduleStatus extends ScheduleHistory {
-  /** In the past while the job cannot be added. Undefined if no time is left. */
+  /** In the past while it waits for the previous job, or fails. Undefined if no time is left. */
   readonly nextMs?: number | undefined;
   /** Why the job cannot be added at the moment. */
   readonly failure?: { readonly code: string; readonly message: string } | undefined;
 }
 
-export type ScheduleOutcome = "added" | "skipped" | "missed";
+export type ScheduleOutcome = "added" | "missed";
 
 /** Identifies a schedule within its partition. */
 export function scheduleKey({ queue, name }: Pick<ScheduleDefinition, "queue" | "name">): string {

@@ -14,7 +14,6 @@ import {
   positionOf,
   type ScheduleMark,
   shownHistory,
-  skippedMark,
   startedMark,
 } from "../../core/schedules/schedule-mark.ts";
 import { scheduledBatch } from "../../core/schedules/scheduled-batch.ts";
@@ -25,6 +24,8 @@ import { timetableOf } from "./timetable-of.ts";
 
 /** Less than the interval of `maintain`, which makes the next attempt. */
 const RETRY_PAUSE_MS = 500;
+/** A time that waits for the previous job looks this often whether that has ended. */
+const JOB_CHECK_MS = 1_000;
 
 /** What schedules need besides their partition. */
 export interface ScheduleOptions {
@@ -32,8 +33,6 @@ export interface ScheduleOptions {
   readonly queues: () => Pick<QueuePart, "draftOf">;
   /** Appends a job. Default: the replica's own method. */
   readonly produce?: PartOwner["produce"];
-  /** Whether the partition refuses records for lack of disk space. Default: it does not. */
-  readonly isDiskFull?: () => boolean;
   /** While this is true, times pass as they do while the brokers are down. Default: false. */
   readonly isResting?: () => boolean;
   /** Counts times for metrics. It is called before they commit, so some may never take effect. */
@@ -61,6 +60,8 @@ interface Plan {
 export class LeaderSchedule {
   readonly definition: ScheduleDefinition;
   failure: ScheduleStatus["failure"];
+  /** Whether the last step found a time that waits for the previous job. */
+  isWaiting = false;
   readonly #tools: ScheduleTools;
   readonly #key: string;
   #timetable: Timetable | undefined;
@@ -82,7 +83,8 @@ export class LeaderSchedule {
     const isStarted = stored !== undefined && positionOf(stored, definition, nowMs) !== undefined;
     const mark = isStarted ? stored : startedMark(stored, definition, nowMs);
     const nextMs = this.#timetable && this.#planFor(this.#timetable, mark, nowMs)?.nextMs;
-    return { ...shownHistory(mark), nextMs: nextMs === Infinity ? undefined : nextMs, failure };
+    const history = shownHistory(mark, { isDue: nextMs !== undefined && nextMs <= nowMs });
+    return { ...history, nextMs: nextMs === Infinity ? undefined : nextMs, failure };
   }
 
   /** Does what is due. Returns the wall-clock time of the next step, or Infinity if it is unknown. */
@@ -106,6 +108,7 @@ export class LeaderSchedule {
   }
 
   #advance(timetable: Timetable, nowMs: number): number {
+    this.isWaiting = false;
     const mark = this.#tools.markOf(this.#key);
     const plan = mark && this.#planFor(timetable, mark, nowMs);
     if (mark === undefined || plan === undefined) {
@@ -116,11 +119,20 @@ export class LeaderSchedule {
       this.failure = undefined;
       return plan.nextMs;
     }
+    const queue = this.#tools.options.queues().draftOf(this.definition.queue);
+    if (queue === undefined) return Infinity;
+    const { lastRun } = mark.history;
+    // The time stays due, so the next job stands for all that pass meanwhile, as after an outage.
+    if (lastRun !== undefined && isUnfinished(queue, lastRun.offset)) {
+      this.failure = undefined;
+      this.isWaiting = true;
+      return nowMs + JOB_CHECK_MS;
+    }
     const first = { timeMs: plan.nextMs, missedCount: 0 };
     const from = plan.due !== undefined && plan.due.timeMs <= nowMs ? plan.due : first;
     const { timeMs, missedCount } = timetable.latest(from.timeMs, nowMs);
     plan.due = { timeMs, missedCount: from.missedCount + missedCount };
-    this.#handle(mark, plan.due, nowMs);
+    this.#fire(mark, plan.due, nowMs);
     return Infinity;
   }
 
@@ -137,19 +149,8 @@ export class LeaderSchedule {
     return this.#plan;
   }
 
-  #handle(mark: ScheduleMark, due: DueTime, nowMs: number): void {
-    const { context, options, writer } = this.#tools;
-    const queue = options.queues().draftOf(this.definition.queue);
-    if (queue === undefined) return;
-    // Skips are log entries too, and would use up the reserve of a full disk.
-    if (options.isDiskFull?.() === true) {
-      throw new CodedError("STORAGE_FULL", "the broker's disk is full: it accepts no more jobs");
-    }
-    const { lastRun } = mark.history;
-    if (lastRun !== undefined && isUnfinished(queue, lastRun.offset)) {
-      if (writer.write({ type: "mark", mark: skippedMark(mark, due) })) this.#count("skipped", due);
-      return;
-    }
+  #fire(mark: ScheduleMark, due: DueTime, nowMs: number): void {
+    const { context, writer } = this.#tools;
     const markAt = (offset: number): ScheduleMark => {
       // A key index may have held the batch back while the definition or the leader changed.
       if (this.#isClosed) throw new CodedError("ABORTED", "the schedule has changed");
@@ -157,15 +158,15 @@ export class LeaderSchedule {
     };
     const batch = scheduledBatch(this.definition, due.timeMs, context.clock.wallMs());
     writer.append(this.#key, batch, markAt).then(
-      () => this.#count("added", due),
+      () => this.#count(due),
       (error: unknown) => this.#fail(error),
     );
   }
 
-  #count(outcome: ScheduleOutcome, { missedCount }: DueTime): void {
+  #count({ missedCount }: DueTime): void {
     const { onTimes } = this.#tools.options;
     this.failure = undefined;
-    onTimes?.(this.definition.queueName, outcome, 1);
+    onTimes?.(this.definition.queueName, "added", 1);
     if (missedCount > 0) onTimes?.(this.definition.queueName, "missed", missedCount);
   }
 

@@ -84,9 +84,13 @@ export class ScheduleLeaderState implements ScheduleTools {
     this.wake();
   }
 
-  /** Resolves when the times that are due have been handled, and the log has a fence at `revision`. */
-  async catchUp(revision: number): Promise<void> {
+  /**
+   * Resolves when the times that are due have been handled, and the log has a fence at `revision`.
+   * The schedules with these keys also look whether their previous job has just ended.
+   */
+  async catchUp(revision: number, keys: readonly string[]): Promise<void> {
     const { replication, name } = this.context.state;
+    for (const key of keys) if (this.schedules.get(key)?.isWaiting === true) this.#active.add(key);
     this.wake();
     await Promise.all([this.#nextRound?.promise, replication.confirmLeadership()]);
     await this.writer.settled();

@@ -10,8 +10,10 @@ import { openLeader, PART_CONTRACT, type PartSubject } from "@stratalog/partitio
 import { decodeBatch } from "@stratalog/record-batch";
 import { describe, expect, it, vi } from "vitest";
 import { type ScheduleDefinition, scheduleKey } from "../../core/schedules/schedule.ts";
+import { encodeScheduleCommand } from "../../core/schedules/schedule-codec.ts";
 import { ScheduleMarks } from "../../core/schedules/schedule-marks.ts";
 import { scheduledBatch } from "../../core/schedules/scheduled-batch.ts";
+import { withUsedTime } from "../../core/schedules/used-times.ts";
 import { jobBatch, MAIL, testPart } from "../../testing/queue-harness.ts";
 import type { QueuePart } from "../queue-part.ts";
 import { LeaderSchedule } from "./leader-schedule.ts";
@@ -36,14 +38,13 @@ async function openSchedule() {
   const startMs = time.wallMs();
   const wallMs = vi.spyOn(time, "wallMs").mockReturnValue(startMs);
   const disk = { pressure: "none" as StoragePressure };
-  const isDiskFull = (): boolean => disk.pressure === "full";
   const queues = (): QueuePart => parts.queues;
   const { parts, raft, replica, log } = await openLeader(
     { time, pressure: () => disk.pressure, askCoordinator: async () => OPEN },
     {
       queues: { create: (context) => testPart(context, time) },
       schedules: {
-        create: (context) => new SchedulePart(context, { timers: time, queues, isDiskFull }),
+        create: (context) => new SchedulePart(context, { timers: time, queues }),
       },
     },
   );
@@ -143,7 +144,7 @@ describe("a schedule", () => {
     expect(tick.fired()).toHaveLength(101);
   });
 
-  it("skips times while its job waits or runs, but not once that is dead", async () => {
+  it("keeps a time due while its job waits or runs, and fires the newest once that is dead", async () => {
     const tick = await openSchedule();
     const visit = (second: number) => tick.propose(second).then(() => tick.committed());
     await visit(1);
@@ -152,14 +153,38 @@ describe("a schedule", () => {
       tick.queues.take(1, { worker: "w", maxJobs: 1, maxBytes: 1 }),
     );
     await visit(3);
+    expect(await tick.status()).toMatchObject({ runCount: 1, nextMs: tick.startMs + 2_000 });
     const holder = { token: taken!.token };
     await tick.committed(tick.queues.settle(1, [{ offset: 0, count: 1, holder, action: "fail" }]));
-    await visit(4);
-    expect(tick.fired()).toEqual([1, 4]);
-    expect(await tick.status()).toMatchObject({
-      skippedCount: 2,
-      lastSkippedMs: tick.startMs + 3_000,
-    });
+    await visit(3.5);
+    expect(tick.fired()).toEqual([1, 3]);
+    expect(await tick.status()).toMatchObject({ runCount: 2, skippedCount: 0, missedCount: 1 });
+  });
+
+  it("keeps a waiting time through an election, and reports it as soon as the job ends", async () => {
+    const tick = await openSchedule();
+    for (const second of [1, 2]) await tick.propose(second).then(() => tick.committed());
+    tick.elect();
+    await tick.run(2.5);
+    expect(await tick.status()).toMatchObject({ runCount: 2, missedCount: 0 });
+    expect(tick.fired()).toEqual([1, 2]);
+  });
+
+  it("goes on behind a time that a leader of 0.11.0 has skipped", async () => {
+    const tick = await openSchedule();
+    const skippedMs = tick.startMs + 1_000;
+    const mark = {
+      key: scheduleKey(tick.definition),
+      timingRevision: 1,
+      usedTimes: withUsedTime([], skippedMs),
+      history: { runCount: 0, missedCount: 0, skippedCount: 1, lastSkippedMs: skippedMs },
+    };
+    const payload = encodeScheduleCommand({ type: "mark", mark });
+    tick.raft.propose({ kind: "command", payload, span: 0 });
+    await tick.committed();
+    await tick.run(1, 2);
+    expect(tick.fired()).toEqual([2]);
+    expect(await tick.status()).toMatchObject({ runCount: 1, skippedCount: 1, missedCount: 0 });
   });
 
   it("shows how long a hung job has held it up, across renewals and elections", async () => {
@@ -186,7 +211,7 @@ describe("a schedule", () => {
     const batch = jobBatch([{}], { ...producer, isTransactional: true });
     await tick.committed(tick.replica.produce({ batch, acks: "all", timeoutMs: 9 }));
     await tick.run(1, 2, 3);
-    expect(await tick.status()).toMatchObject({ runCount: 1, skippedCount: 2 });
+    expect(await tick.status()).toMatchObject({ runCount: 1, nextMs: tick.startMs + 2_000 });
   });
 
   it("adds nothing more while its job is uncommitted", async () => {
@@ -202,7 +227,7 @@ describe("a schedule", () => {
     tick.elect();
     await tick.run(1, 1);
     expect(tick.fired()).toEqual([1]);
-    expect(await tick.status()).toMatchObject({ runCount: 1, skippedCount: 0 });
+    expect(await tick.status()).toMatchObject({ runCount: 1, missedCount: 0 });
   });
 
   it("does not take a producer's batch for the job that Raft refused", async () => {
@@ -242,16 +267,19 @@ describe("a schedule", () => {
     expect(await tick.status()).toMatchObject({ runCount: 1, missedCount: 2, failure: undefined });
   });
 
-  it("writes no skips to a full disk", async () => {
+  it("writes nothing while it waits, or to a full disk", async () => {
     const tick = await openSchedule();
     await tick.propose(1);
     await tick.committed();
-    tick.disk.pressure = "full";
+    const waitingIndex = tick.log.lastIndex;
     await tick.propose(2);
-    expect(await tick.status()).toMatchObject({
-      skippedCount: 0,
-      failure: { code: "STORAGE_FULL" },
-    });
+    expect(tick.log.lastIndex).toBe(waitingIndex);
+    tick.disk.pressure = "full";
+    await tick.run(2);
+    const { lastIndex } = tick.log;
+    await tick.propose(3);
+    expect(await tick.status()).toMatchObject({ failure: { code: "STORAGE_FULL" } });
+    expect(tick.log.lastIndex).toBe(lastIndex);
   });
 
   it("fires no time again after it was removed and created again", async () => {
@@ -285,9 +313,9 @@ describe("a schedule", () => {
       await tick.define(revision, { ...tick.definition, ...revisions });
     }
     expect(await tick.status()).toMatchObject({ runCount: 0, lastRun: undefined });
-    await tick.run(2);
-    expect(await tick.status()).toMatchObject({ skippedCount: 1, lastRun: { offset: 0 } });
-    await tick.run(3);
+    await tick.propose(2);
+    expect(await tick.status()).toMatchObject({ runCount: 0, lastRun: { offset: 0 } });
+    await tick.run(2, 3);
     expect(tick.fired()).toEqual([1, 3]);
   });
 

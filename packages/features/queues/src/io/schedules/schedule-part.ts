@@ -107,7 +107,11 @@ export class SchedulePart implements KeyedPart, ScheduleReports {
     if (leader === undefined) {
       throw new CodedError("LEADER_NOT_AVAILABLE", `${state.name} is being taken over; retry`);
     }
-    await leader.catchUp(revision);
+    const asked =
+      name === undefined
+        ? ofQueue(leader, queue).map(({ definition }) => definition)
+        : [{ queue, name }];
+    await leader.catchUp(revision, asked.map(scheduleKey));
     if (name === undefined) {
       return ofQueue(leader, queue).map(({ definition, status }) => ({
         name: definition.name,

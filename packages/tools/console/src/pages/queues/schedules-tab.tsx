@@ -40,9 +40,9 @@ export function SchedulesTab({ queue }: { queue: QueueDescription }) {
           </div>
           <DataTable label="Schedules" rows={rows} columns={columnsOf(queue)} />
           <small>
-            Times are in {preferences.value.times === "UTC" ? "UTC" : "your time zone"}. A time is
-            skipped while the previous job is unfinished. It is missed during an outage, after which
-            one job stands for all such times.
+            Times are in {preferences.value.times === "UTC" ? "UTC" : "your time zone"}. A time
+            stays due while the last job is unfinished, and during an outage. The next job stands
+            for all such times, and the earlier ones count as missed.
           </small>
         </div>
       )}
@@ -81,22 +81,10 @@ function columnsOf(queue: QueueDescription): readonly TableColumn<Schedule>[] {
     },
     { title: "Runs", variant: "number extra", cell: ({ status }) => status?.runCount },
     {
-      title: "Skipped",
+      title: "Missed",
       variant: "number",
-      cell: ({ status }) =>
-        status && (
-          <div class="lines">
-            {countText(status.skippedCount)}
-            {status.lastSkippedMs !== undefined && (
-              <small title={utcText(status.lastSkippedMs)}>
-                last {durationText(Math.max(1_000, browserClock.wallMs() - status.lastSkippedMs))}{" "}
-                ago
-              </small>
-            )}
-          </div>
-        ),
+      cell: ({ status }) => status && countText(status.skippedCount + status.missedCount),
     },
-    { title: "Missed", variant: "number extra", cell: ({ status }) => status?.missedCount },
     ...(!apiSession.isReadOnly && may("produce", queue.topic) ? [removal] : []),
   ];
 }
@@ -139,7 +127,7 @@ function NextRun({ status: { nextMs, failure } }: { status: NonNullable<Schedule
   const leftMs = nextMs - browserClock.wallMs();
   return (
     <div class="lines">
-      {leftMs > 0 ? `In ${durationText(Math.max(1_000, leftMs))}` : "Now"}
+      {leftMs > 0 ? `In ${durationText(Math.max(1_000, leftMs))}` : "Due"}
       <RunTime timeMs={nextMs} />
     </div>
   );
