@@ -72,6 +72,7 @@ function adviceFor({ code, message, details }: CodedError): string | undefined {
   if (details["subcode"] === SUBCODE.ofImport || details["isOfStore"] === true) return undefined;
   // This error has the subcode of a missing setting only so that the SDK asks again.
   if (details["isImporting"] === true) return undefined;
+  if (details["isRestorable"] === true) return undefined;
   const problem = details["certificateProblem"];
   if (ADVICE_BY_CERTIFICATE_PROBLEM.has(problem)) return ADVICE_BY_CERTIFICATE_PROBLEM.get(problem);
   const isAnonymous = code === "ACCESS_DENIED" && details["user"] === ANONYMOUS_USER;

@@ -80,7 +80,10 @@ describe("a topic that something asks for again and again", () => {
   it.each([
     [
       "is not there",
-      { name: "oders", error: { code: "UNKNOWN_TOPIC_OR_PARTITION", message: "" } },
+      {
+        name: "oders",
+        error: { code: "UNKNOWN_TOPIC_OR_PARTITION", message: "", details: [], leader: null },
+      },
       "waiting: there is no topic oders: create it, or check the name",
     ],
     [

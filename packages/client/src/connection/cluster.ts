@@ -205,7 +205,7 @@ export class Cluster {
         `there is no topic ${name}: create it first, or check the name`,
         { details: { topic: name } },
       );
-      return { ok: false, error };
+      return { ok: false, error: this.cache.deletion(name) ?? error };
     });
   }
 

@@ -41,7 +41,8 @@ export class WaitLog {
     const known = cache.topic(name);
     const cause = `topic ${name}`;
     if (known === undefined) {
-      this.note(cause, `there is no topic ${name}: create it, or check the name`);
+      const missing = `there is no topic ${name}: create it, or check the name`;
+      this.note(cause, cache.deletion(name)?.message ?? missing);
       return;
     }
     const partition = known.leaders.indexOf(undefined);

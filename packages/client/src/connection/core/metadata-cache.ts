@@ -1,5 +1,5 @@
-import { CodedError, type ErrorCode, isErrorCode } from "@stratalog/base";
-import type { GetMetadataResponse, TopicMetadata } from "@stratalog/protocol";
+import { CodedError } from "@stratalog/base";
+import { fromWireError, type GetMetadataResponse, type TopicMetadata } from "@stratalog/protocol";
 import { type Origin, originOf } from "../../core/origin.ts";
 
 /** The leader of a partition, as far as the client knows. */
@@ -176,6 +176,12 @@ export class MetadataCache {
     return this.#errors.get(name);
   }
 
+  /** The broker's error for a topic that was deleted and can be restored, which a new one prevents. */
+  deletion(name: string): CodedError | undefined {
+    const error = this.#errors.get(name);
+    return error?.details["isRestorable"] === true ? error : undefined;
+  }
+
   leader(topic: string, partition: number): KnownLeader | undefined {
     return this.#topics.get(topic)?.leaders[partition];
   }
@@ -219,9 +225,8 @@ export class MetadataCache {
   ): void {
     const { isStale, nowMs: askedMs } = answer;
     if (topic.error !== null) {
-      const code: ErrorCode = isErrorCode(topic.error.code) ? topic.error.code : "INTERNAL";
       if (this.#errors.size >= this.#topicsMax) this.#errors.clear();
-      this.#errors.set(topic.name, new CodedError(code, topic.error.message));
+      this.#errors.set(topic.name, fromWireError(topic.error));
       if (!isStale) this.#topics.delete(topic.name);
       return;
     }

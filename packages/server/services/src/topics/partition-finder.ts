@@ -2,6 +2,7 @@ import type { Operation } from "@stratalog/access";
 import { CodedError, type ErrorDetails, SUBCODE, type TopicId } from "@stratalog/base";
 import {
   checkTopicName,
+  deletedTopicsNamed,
   hasCleanupPolicy,
   isRestoring,
   isResultsTopic,
@@ -215,6 +216,11 @@ export function unknownTopic(metadata: ClusterMetadata, topic: string): CodedErr
   const problem = checkTopicName(topic);
   if (problem !== undefined) return new CodedError("INVALID_TOPIC", problem);
   if (!metadata.isCurrent) return notHeardOfYet(topic);
+  if (deletedTopicsNamed(metadata.image, topic).length > 0 && !isResultsTopic(topic)) {
+    const message = `topic ${topic} was deleted: \`strata topic restore ${topic}\` brings it back`;
+    const details = { topic, isRestorable: true };
+    return new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details });
+  }
   return new CodedError("UNKNOWN_TOPIC_OR_PARTITION", `this broker knows no topic ${topic}`, {
     details: { topic },
   });
