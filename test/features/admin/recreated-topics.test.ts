@@ -1,6 +1,7 @@
 // Readers, jobs and writes from before their topic was deleted and created again by another client.
+import { setImmediate } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
-import type { Consumer } from "@stratalog/client";
+import { type Consumer, partitionOfKey } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 
@@ -89,6 +90,96 @@ it("refuses to wait for a write to the old topic, or in a view of it", async () 
     await view.waitFor(to);
     await idle.admin().waitForGroup("totals", { to });
   }
+});
+
+describe.each([
+  [2, 6],
+  [6, 2],
+])("when a topic of %i partitions is created again with %i", (before, after) => {
+  const keys = Array.from({ length: 20 }, (_, at) => `order-${at}`);
+  const homeOf = (key) => partitionOfKey(Buffer.from(key), after);
+  const homes = keys.map(homeOf);
+  const partitionsOf = (results) => results.map(({ partition }) => partition);
+  let log, topic;
+  let topicCount = 0;
+
+  async function recreate({ by = admin, ...settings } = {}) {
+    [log, topic] = [connect(), `resized-${before}-${topicCount++}`];
+    await admin.createTopic({ name: topic, partitions: before, ...settings });
+    await log.producer().send({ topic, key: keys[0], value: "old" });
+    const other = by === "itself" ? log.admin() : by;
+    await other.deleteTopic(topic);
+    await other.createTopic({ name: topic, partitions: after, ...settings });
+  }
+
+  it.each(["none", "gzip"])(
+    "records keep their keys' partitions and order (compression: %s)",
+    async (compression) => {
+      await recreate();
+      const producer = log.producer({ compression, maxBatchBytes: 1_024 });
+      const [sends, rounds] = [[], Array.from({ length: 30 }, (_, round) => round)];
+      for (const value of rounds) {
+        sends.push(...keys.map((key) => producer.send({ topic, key, value })));
+        await setImmediate();
+      }
+      const keyless = producer.sendBatch({ topic, records: [{ value: -1 }] });
+      await producer.flush();
+      const stored = await Array.fromAsync(connect().replay({ topic }));
+      expect(stored).toHaveLength(sends.length + (await keyless).length);
+      const results = await Promise.all(sends);
+      for (const [at, key] of keys.entries()) {
+        const own = stored.filter((record) => record.keyText() === key);
+        expect(own.map((record) => [record.partition, record.json()])).toEqual(
+          rounds.map((round) => [homes[at], round]),
+        );
+        expect(results[at]).toMatchObject({ partition: homes[at], offset: own[0].offset });
+      }
+    },
+  );
+
+  it("message ids and appends go to their new partitions", async () => {
+    await recreate({ deduplication: true });
+    const records = keys.map((id) => ({ id, value: 1 }));
+    expect(partitionsOf(await log.producer().sendBatch({ topic, records }))).toEqual(homes);
+    await recreate({ keyIndex: true });
+    const stream = log.stream({ topic });
+    expect(partitionsOf(await Promise.all(keys.map((key) => stream.append(key, [1]))))).toEqual(
+      homes,
+    );
+  });
+
+  it("a record stays in the partition that its caller names", async () => {
+    await recreate();
+    const records = keys.flatMap((key) => [
+      { key, partition: 1, value: 1 },
+      { key, value: 2 },
+    ]);
+    const results = await log.producer().sendBatch({ topic, records });
+    expect(partitionsOf(results)).toEqual(homes.flatMap((home) => [1, home]));
+  });
+
+  it("the client that has done it commits its next transaction", async () => {
+    await recreate({ by: "itself" });
+    const records = keys.map((key) => ({ key, value: 1 }));
+    const results = await log.producer().transaction((tx) => tx.sendBatch({ topic, records }));
+    expect(partitionsOf(results)).toEqual(homes);
+  });
+});
+
+it("names the restore of a deleted topic, and a partition that a new topic lacks", async () => {
+  const [warm, cold, named] = [connect(), connect(), connect()];
+  const send = (log, topic, partition) => log.producer().send({ topic, partition, value: 1 });
+  for (const name of ["deleted", "shrunk"]) await admin.createTopic({ name, partitions: 2 });
+  await Promise.all([send(warm, "deleted"), send(named, "shrunk", 1)]);
+  for (const name of ["deleted", "shrunk"]) await admin.deleteTopic(name);
+  await admin.createTopic({ name: "shrunk", partitions: 1 });
+  const restore = "topic deleted was deleted: `strata topic restore deleted` brings it back";
+  await Promise.all([
+    expect(send(warm, "deleted")).rejects.toThrow(restore),
+    expect(send(cold, "deleted")).rejects.toThrow(restore),
+    expect(admin.describeTopic("deleted")).rejects.toThrow(restore),
+    expect(send(named, "shrunk", 1)).rejects.toThrow("has partitions 0 to 0, not 1"),
+  ]);
 });
 
 describe("when a topic is replaced while a client reads it", () => {

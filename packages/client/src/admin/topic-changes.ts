@@ -66,6 +66,7 @@ export async function createTopic(
     const response = await call(cluster, "createTopic", request, signal);
     const created = topicDescription(response.topic);
     warnOfRisks(logger, created, request.config);
+    if (!isDryRun) await updateCache(cluster, created, signal);
     return { ...created, isNew: true };
   } catch (error) {
     const isThere = CodedError.is(error) && error.code === "TOPIC_ALREADY_EXISTS";
@@ -102,7 +103,9 @@ export async function undeleteTopic(
   const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.undeleteTopic, options, topic);
   const request = { name, topicId, newName, validateOnly: isDryRun };
   const response = await call(cluster, "undeleteTopic", request, signal);
-  return { ...topicDescription(response.topic), renamedQueues: response.renamedQueues };
+  const restored = topicDescription(response.topic);
+  if (!isDryRun) await updateCache(cluster, restored, signal);
+  return { ...restored, renamedQueues: response.renamedQueues };
 }
 
 /** Grows a topic. */
@@ -115,7 +118,9 @@ export async function addPartitions(
   const { topic, warning } = isDryRun
     ? await validate(cluster, { addPartitions: request }, signal)
     : await call(cluster, "addPartitions", request, signal);
-  return { topic: topicDescription(topic), warning };
+  const grown = topicDescription(topic);
+  if (!isDryRun) await updateCache(cluster, grown, signal);
+  return { topic: grown, warning };
 }
 
 /** Sets and resets settings of a topic. */
@@ -137,6 +142,19 @@ export async function alterConfig(
   const topic = topicDescription(response.topic);
   warnOfRisks(logger, topic, request.set);
   return topic;
+}
+
+/** Keeps the client's next records from choosing among the partitions that the name had before. */
+async function updateCache(
+  cluster: Cluster,
+  { name, partitions }: TopicDescription,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const cachedCount = cluster.cache.topic(name)?.leaders.length ?? partitions.length;
+  if (cachedCount === partitions.length) return;
+  await cluster.refresh([name], signal).catch(() => {
+    // The change is made, and a later refresh shows it too.
+  });
 }
 
 function refuseZeroRetention(settings: readonly SettingEntry[]): void {

@@ -9,6 +9,7 @@ import { forwardedMark } from "../core/read-marks.ts";
 import { BatchResults } from "./batch-results.ts";
 import type { BatchSends } from "./batch-sends.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
+import { moveMisplacedRecords } from "./misplaced-records.ts";
 import type { ProducerSettings } from "./producer-options.ts";
 import type { EncodedRecord } from "./producer-record.ts";
 import type { AtomicAppend, EnqueueOptions } from "./producer-requests.ts";
@@ -52,6 +53,14 @@ export class BatchFiller {
     this.#topics.get(queue.topic)?.moveOn(queue.partition);
   }
 
+  /** Whether a topic's records are in the right queues. If not, it moves them as soon as it can. */
+  checkPlaces(known: KnownTopic): boolean {
+    const topic = this.#topics.get(known.name);
+    if (topic?.isMisplacedIn(known) !== true) return true;
+    moveMisplacedRecords({ topic, known, memory: this.#memory, sender: this.#sender });
+    return false;
+  }
+
   /** Adds a record to the queue that its key or partition chooses. */
   append(
     known: KnownTopic,
@@ -69,6 +78,7 @@ export class BatchFiller {
       this.#sender.prepare(queue, present(queue.closeOpen(), "the open batch"));
     }
     this.appendTo(queue, known, input, options?.waiter);
+    if (partition !== undefined) queue.open?.noteNamed();
   }
 
   /** The same for the record of a `send`, whose promise the caller must take from the result. */
@@ -76,6 +86,7 @@ export class BatchFiller {
     const topic = this.topic(known);
     const queue = topic.queueFor(known, input.key ?? input.id, partition);
     this.appendTo(queue, known, input, topic.newSends);
+    if (partition !== undefined) queue.open?.noteNamed();
     // No other function is a recipient.
     return queue.open?.sharedWaiter as BatchSends;
   }

@@ -15,10 +15,10 @@ export class BatchSends implements RecordWaiter {
   tag = 0;
   readonly #topic: string;
   readonly #settled = Promise.withResolvers<void>();
-  #partition = 0;
+  #partition = -1;
   #origin: Origin | undefined;
   #offsets: Float64Array | undefined;
-  /** Failures, duplicates, and records of another origin than the first, by tag. */
+  /** Failures, duplicates, and records of another origin or partition than the first, by tag. */
   #others: Map<number, CodedError | SendResult> | undefined;
   #settledCount = 0;
   #answeredCount = 0;
@@ -52,10 +52,11 @@ export class BatchSends implements RecordWaiter {
     isDuplicate?: boolean,
   ): void {
     this.#origin ??= origin;
+    if (this.#partition < 0) this.#partition = partition;
     if (isDuplicate === true) this.#note(tag, duplicateAt(this.#topic, partition, offset, origin));
-    else if (origin === this.#origin) (this.#offsets ??= new Float64Array(this.tag))[tag] = offset;
-    else this.#note(tag, new StoredPlace(this.#topic, partition, offset, origin));
-    this.#partition = partition;
+    else if (origin === this.#origin && partition === this.#partition) {
+      (this.#offsets ??= new Float64Array(this.tag))[tag] = offset;
+    } else this.#note(tag, new StoredPlace(this.#topic, partition, offset, origin));
     if (++this.#settledCount === this.tag) this.#settled.resolve();
   }
 

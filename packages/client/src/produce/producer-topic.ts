@@ -27,6 +27,8 @@ export class ProducerTopic {
   readonly #queues: (PartitionQueue | undefined)[] = [];
   readonly #offsetQueues: (PartitionQueue | undefined)[] = [];
   readonly #keyQueues: (KeyQueues | undefined)[] = [];
+  /** The topic for which partitions were chosen. Undefined while the callers have named them all. */
+  #chosenFor: KnownTopic | undefined;
 
   readonly #backlogMsOf = (partition: number): number =>
     this.#queues[partition]?.backlogMs(this.#cluster.environment.clock.monotonicMs()) ?? 0;
@@ -51,18 +53,35 @@ export class ProducerTopic {
     return all.every((each) => each?.isEmpty ?? true);
   }
 
+  /** The queues in which the producer chooses the records' partitions. */
+  get choosingQueues(): readonly PartitionQueue[] {
+    const ofKeys = this.#keyQueues.flatMap((each) => each?.queues ?? []);
+    return [...this.#queues.filter((each) => each !== undefined), ...ofKeys];
+  }
+
+  /** Whether partitions were chosen for an earlier topic of this name, which had another number. */
+  isMisplacedIn({ topicId, leaders }: KnownTopic): boolean {
+    const before = this.#chosenFor;
+    if (before === undefined || before.topicId === topicId) return false;
+    return before.leaders.length !== leaders.length;
+  }
+
+  /** Chooses partitions for `topic` from now on. */
+  chooseFor(topic: KnownTopic): void {
+    this.#chosenFor = topic;
+  }
+
   /** The queue of a record: by its partition, by its key or else its id, or the sticky one. */
   queueFor(
     topic: KnownTopic,
     key: Uint8Array | null,
     partition: number | undefined,
   ): PartitionQueue {
-    const count = topic.leaders.length;
-    assert(count > 0, "a known topic has partitions");
     if (partition !== undefined) {
       if (hasPartition(topic, partition)) return this.queue(partition);
       throw unknownPartition(topic, partition);
     }
+    const count = this.#partitionCount(topic);
     if (key !== null) return this.queue(partitionOfKey(key, count));
     return this.queue(this.#sticky.choose(count));
   }
@@ -103,11 +122,20 @@ export class ProducerTopic {
 
   /** The queues for appends in the partition of a key. */
   keyQueues(topic: KnownTopic, key: Uint8Array): KeyQueues {
-    const partition = partitionOfKey(key, topic.leaders.length);
+    const partition = partitionOfKey(key, this.#partitionCount(topic));
     return (this.#keyQueues[partition] ??= new KeyQueues((number) => {
       const gatheringMs = this.#settings.deliveryTimeoutMs * GATHERING_SHARE;
       return new KeyQueue({ ...this.#forAppends(partition, `key ${number}`), gatheringMs });
     }));
+  }
+
+  /** New records join misplaced ones until all are moved, or they would overtake those of their key. */
+  #partitionCount(topic: KnownTopic): number {
+    if (topic !== this.#chosenFor && (!this.isMisplacedIn(topic) || this.isEmpty)) {
+      assert(topic.leaders.length > 0, "a known topic has partitions");
+      this.#chosenFor = topic;
+    }
+    return (this.#chosenFor ?? topic).leaders.length;
   }
 
   #forAppends(partition: number, kind: string): PartitionQueueOptions {

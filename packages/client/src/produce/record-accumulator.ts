@@ -200,6 +200,10 @@ export class RecordAccumulator {
     this.#filler.moveOn(queue);
   }
 
+  checkPlaces(known: KnownTopic): boolean {
+    return this.#filler.checkPlaces(known);
+  }
+
   /** Called when a turn of the event loop is over. */
   onTurn(): void {
     this.#time.expire();
@@ -247,6 +251,7 @@ export class RecordAccumulator {
       }
       const queue = topic.queueFor(known, input.key ?? input.id, record.partition);
       this.#filler.appendTo(queue, known, input, results);
+      if (record.partition !== undefined) queue.open?.noteNamed();
       results.tag++;
     }
     if (results.tag > 0) wait?.markTaken();

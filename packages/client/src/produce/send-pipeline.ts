@@ -65,6 +65,7 @@ export class SendPipeline {
         onGivenUp: (_queue, batch, error) => this.#onGivenUp(batch, error),
         onSplit: (batch, parts) => this.#onSplit(batch, parts),
         onCut: (queue, batch, cut) => this.#onCut(queue, batch, cut),
+        checkPlaces: (known) => this.accumulator.checkPlaces(known),
         onTurn: () => this.accumulator.onTurn(),
       },
     });

@@ -2,6 +2,7 @@ import { assert, CodedError, type Timer } from "@stratalog/base";
 import { compressBatch } from "@stratalog/record-batch";
 import { acksToWire } from "@stratalog/protocol";
 import { isAccessError } from "../connection/core/access-errors.ts";
+import { hasPartition, unknownPartition } from "../connection/core/metadata-cache.ts";
 import type { Objections } from "./core/append-verdicts.ts";
 import { RETRY_BACKOFF } from "../connection/core/backoff.ts";
 import type { Cut, PartitionQueue } from "./core/partition-queue.ts";
@@ -183,6 +184,8 @@ export class Sender implements ScheduledSender {
   #dispatchQueue(queue: PartitionQueue, nowMs: number): void {
     const { sequencer } = queue;
     const { gate } = this.#settings;
+    const known = this.#cluster.cache.topic(queue.topic);
+    if (known !== undefined && !this.#listener.checkPlaces(known)) return;
     // The gate of a transaction must see whether the sequencer needs a new identity.
     sequencer.settle();
     if (gate !== undefined && !queue.isEmpty && !gate(queue, this)) return;
@@ -192,7 +195,6 @@ export class Sender implements ScheduledSender {
       if (!queue.isDirty) this.#busy.delete(queue);
       return;
     }
-    const known = this.#cluster.cache.topic(queue.topic);
     // The broker itself refuses a number that an earlier transaction has used.
     if (known !== undefined && sequencer.follow(known.topicId) && gate === undefined) {
       this.identities.onTopic(queue, known.topicId);
@@ -377,8 +379,7 @@ export class Sender implements ScheduledSender {
     for (const topic of stalledTopics) this.#search.refresh(topic);
     for (const queue of this.#busy) {
       if (queue.open !== undefined && queue.sequencer.needsIdentity) this.#closeOpen(queue);
-      const topicError = this.#cluster.cache.topicError(queue.topic);
-      const isGone = topicError?.code === "UNKNOWN_TOPIC_OR_PARTITION";
+      const isGone = this.#checkGone(queue);
       const limitMs = isGone ? Math.min(UNKNOWN_TOPIC_MS, deliveryTimeoutMs) : deliveryTimeoutMs;
       while (queue.open?.appends && queue.ageMs(queue.open, nowMs) >= limitMs) queue.closeOpen();
       for (const batch of queue.sequencer.batches().slice()) {
@@ -393,6 +394,16 @@ export class Sender implements ScheduledSender {
       const pauseMs = stalledTopics.size > 0 ? STALLED_SWEEP_MS : SWEEP_MS;
       this.#sweepTimer ??= this.#cluster.environment.timers.after(pauseMs, () => this.#sweep());
     }
+  }
+
+  /** Whether a queue's topic was deleted, or created again without the queue's partition. */
+  #checkGone(queue: PartitionQueue): boolean {
+    const { cache } = this.#cluster;
+    if (cache.topicError(queue.topic)?.code === "UNKNOWN_TOPIC_OR_PARTITION") return true;
+    const known = cache.topic(queue.topic);
+    if (known === undefined || hasPartition(known, queue.partition)) return false;
+    this.#onBlocked(queue, unknownPartition(known, queue.partition));
+    return true;
   }
 
   /** Notes why a queue cannot send. If access is refused, its waiting batches fail at once. */

@@ -180,7 +180,8 @@ export class KeyQueue extends PartitionQueue {
   }
 }
 
-function appendsOf({ bytes, appends = [] }: ProduceBatch): QueuedAppend[] {
+/** The appends of a closed batch, with their records. */
+export function appendsOf({ bytes, appends = [] }: ProduceBatch): QueuedAppend[] {
   const records = [...decodeBatch(bytes)];
   return appends.map((append) => ({ append, records: records.splice(0, append.recordCount) }));
 }

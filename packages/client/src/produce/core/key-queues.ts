@@ -32,6 +32,10 @@ export class KeyQueues {
     this.#newQueue = newQueue;
   }
 
+  get queues(): readonly KeyQueue[] {
+    return this.#queues;
+  }
+
   get isEmpty(): boolean {
     return this.#queues.every(({ isEmpty }) => isEmpty);
   }

@@ -2,6 +2,7 @@ import { BATCH_RECORDS_MAX, BatchBuilder, type RecordInput } from "@stratalog/re
 import type { BatchBuffers } from "./batch-buffers.ts";
 import { BatchWaiters, type RecordWaiter } from "./batch-waiters.ts";
 import type { KeyAppend } from "./key-append.ts";
+import { NamedRecords } from "./named-records.ts";
 import type { AppendCondition, ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
 import type { BatchSequencer } from "./batch-sequencer.ts";
 
@@ -34,6 +35,7 @@ export class OpenBatch {
   readonly settledListeners: (() => void)[] = [];
   /** Whether a record has a message id. */
   hasIds = false;
+  #named: NamedRecords | undefined;
   firstTimestampMs: number | undefined;
   /** Set in a batch that consists of appends to keys. */
   readonly appends: readonly KeyAppend[] | undefined;
@@ -71,6 +73,11 @@ export class OpenBatch {
     return true;
   }
 
+  /** Notes that the caller has named the partition of the record that was added last. */
+  noteNamed(): void {
+    (this.#named ??= new NamedRecords()).add(this.recordCount - 1);
+  }
+
   /**
    * Seals the batch with the next sequence number of `sequencer`, and adds it there.
    */
@@ -101,6 +108,7 @@ export class OpenBatch {
       condition,
       appends: this.appends,
       hasIds: this.hasIds,
+      named: this.#named,
       waiters: this.#waiters,
       settledListeners: this.settledListeners,
       sequence,

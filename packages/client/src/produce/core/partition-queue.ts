@@ -45,6 +45,13 @@ export interface Cut {
   readonly rest: ProduceBatch[];
 }
 
+/** A record of a closed batch, with the waiter for its outcome. */
+export interface WaitedRecord {
+  readonly record: RecordInput;
+  readonly waiter: RecordWaiter | undefined;
+  readonly tag: number;
+}
+
 /** A record that has failed, or a whole append. */
 interface CutFailure {
   readonly waiter: RecordWaiter | undefined;
@@ -167,6 +174,20 @@ export class PartitionQueue {
     // Cannot fail: an empty batch accepts a record of any size.
     open.tryAppend(record, recipient);
     return { grownBytes: open.sizeBytes, closed, wasFull: closed !== undefined };
+  }
+
+  /** Closes a batch of records that have come from a batch of another queue, or of this one. */
+  adopt(from: ProduceBatch, records: readonly WaitedRecord[]): ProduceBatch {
+    const open = new OpenBatch({
+      maxBytes: Number.MAX_SAFE_INTEGER,
+      expectedBytes: 0,
+      nowMs: from.createdMs,
+      buffers: this.#buffers,
+      isTransactional: this.#isTransactional,
+    });
+    open.hasIds = from.hasIds;
+    for (const { record, waiter, tag } of records) open.tryAppend(record, waiter, tag);
+    return open.close(this.sequencer);
   }
 
   /** Notes that the record which was added last has a message id. */

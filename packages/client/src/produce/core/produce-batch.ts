@@ -7,6 +7,7 @@ import {
 } from "@stratalog/record-batch";
 import type { BatchWaiters } from "./batch-waiters.ts";
 import type { KeyAppend, ExpectedKey } from "./key-append.ts";
+import type { NamedRecords } from "./named-records.ts";
 import type { Origin } from "../../core/origin.ts";
 
 /** State of a batch: being compressed, ready to send, in flight, or waiting for a retry. */
@@ -41,6 +42,7 @@ export interface ProduceBatch {
   readonly appends?: readonly KeyAppend[] | undefined;
   /** Whether a record has a message id. */
   readonly hasIds: boolean;
+  readonly named?: NamedRecords | undefined;
   readonly waiters: BatchWaiters;
   /** Called once when the batch is stored or given up. */
   readonly settledListeners: (() => void)[];

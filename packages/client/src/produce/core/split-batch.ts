@@ -42,6 +42,7 @@ export function splitBatch(
       opened.push(part);
       part.tryAppend(record, waiter, tag);
     }
+    if (batch.named?.has(recordIndex) === true) part.noteNamed();
     recordIndex++;
   }
   assert(recordIndex === batch.recordCount, "a batch was split into more or fewer records");
