@@ -27,6 +27,7 @@ interface DependencyOptions<Key, Value> {
   readonly serdes: ConsumerSerdes<Key, Value>;
   readonly events: ConsumerEvents;
   readonly reader: PartitionReader;
+  readonly isMirror?: boolean;
   readonly onOutOfRange: (feed: Feed, error: CodedError) => void;
 }
 
@@ -35,7 +36,7 @@ export function consumerDependencies<Key, Value>(
   cluster: Cluster,
   options: DependencyOptions<Key, Value>,
 ): ConsumerDependencies<Key, Value> {
-  const { settings, scope, events, reader, ...fetch } = options;
+  const { settings, scope, events, reader, isMirror = false, ...fetch } = options;
   const queue = new BatchQueue<Key, Value>({
     ...fetch,
     cluster,
@@ -61,6 +62,7 @@ export function consumerDependencies<Key, Value>(
     controls,
     events,
     reader,
+    isMirror,
     wake: () => queue.wake(),
     fail: (error) => queue.fail(error),
   });

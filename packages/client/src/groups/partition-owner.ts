@@ -31,6 +31,8 @@ export interface PartitionOwnerOptions {
   readonly events: ConsumerEvents;
   /** Reads the partitions until another reader is set. */
   readonly reader: PartitionReader;
+  /** Whether the group only mirrors positions that are stored elsewhere, and so stores no start. */
+  readonly isMirror: boolean;
   /** Wakes the reader after a change of its partitions. */
   readonly wake: () => void;
   /** Makes the reader throw. */
@@ -267,7 +269,7 @@ export class PartitionOwner {
     };
     const findStarts = async (sought: SoughtOffsets): Promise<readonly StartOffset[]> => {
       const found = await findStartOffsets(this.#cluster, partitions, { ...rules, sought });
-      return isWanted() ? await this.#storeStarts(found) : found;
+      return isWanted() && !this.#options.isMirror ? await this.#storeStarts(found) : found;
     };
     const positions = await this.#options.controls.addPartitions(partitions, findStarts, isWanted);
     if (positions.length === 0) return;

@@ -58,6 +58,7 @@ export class ProjectionMember<Key, Value> {
       fetching: scope,
       serdes: { key, value },
       events,
+      isMirror: true,
       // Each attempt has its own time limit, so a member that waits for its store is not stuck.
       reader: { drain: idle, idle, busyMs: () => 0 },
       onOutOfRange: (feed, error) => listener.onRefused(feed, error),
