@@ -161,6 +161,60 @@ it("records that were deleted before a group read them are no lag, and are shown
   await admin.deleteGroup("slow");
 });
 
+describe("a stopped group whose topic gains a partition", () => {
+  /** The new partition has the offsets 2 to 9, with the timestamps 2000 to 9000. */
+  async function grow(topic: string, begin: () => Promise<unknown>): Promise<void> {
+    const admin = log.admin();
+    await admin.createTopic({ name: topic, partitions: 1, config: { "retention.ms": "-1" } });
+    await log.producer().send({ topic, value: "read", timestamp: 1 });
+    await begin();
+    await admin.addPartitions(topic, 2);
+    const records = Array.from({ length: 10 }, (_, at) => {
+      return { partition: 1, value: "x", timestamp: 1_000 * at };
+    });
+    await log.producer().sendBatch({ topic, records });
+    await admin.deleteRecords(topic, { before: { offset: 2 }, partitions: [1] });
+  }
+
+  it("counts that partition from its first record, in its lag and its resets", async () => {
+    const [admin, topic] = [log.admin(), "grown"];
+    await grow(topic, async () => {
+      await using consumer = log.consumer({ group: topic, topics: [topic], from: "earliest" });
+      for await (const _ of consumer) return consumer.pass();
+    });
+    const [, added] = await admin.groupLag(topic);
+    expect(added).toMatchObject({ partition: 1, committed: undefined, lag: 8n });
+    expect(added).not.toHaveProperty("missed");
+    expect((await run("group", "describe", topic)).stdout).toMatch(/, lag 8\n/);
+    const planned = async (to) => (await admin.planOffsetReset(topic, { to }))[1];
+    expect(await planned("latest")).toMatchObject({ from: 2n, to: 10n });
+    expect(await planned({ timestamp: 5_000 })).toMatchObject({ from: 2n, to: 5n });
+    await admin.resetOffsets(topic, { to: { shift: 1 } });
+    expect(await admin.groupLag(topic)).toMatchObject([{ lag: 0n }, { committed: 3n }]);
+  });
+
+  it("has an unknown lag there if it began elsewhere, and a reset includes the partition", async () => {
+    const [admin, topic] = [log.admin(), "grown-elsewhere"];
+    await grow(topic, () => admin.commitOffsets(topic, [{ topic, partition: 0, offset: 1 }]));
+    expect((await run("group", "describe", topic)).stdout).toMatch(/, lag at least 0\n/);
+    expect(await admin.planOffsetReset(topic, { to: { shift: 1 } })).toHaveLength(1);
+    const [, added] = await admin.resetOffsets(topic, { to: { timestamp: 5_000 } });
+    expect(added).toMatchObject({ from: undefined, to: 5n });
+  });
+});
+
+it("a group that begins at the first remaining record has missed none", async () => {
+  const [admin, topic] = [log.admin(), "begun-late"];
+  await admin.createTopic({ name: topic, partitions: 1 });
+  await log.producer().sendBatch({ topic, records: Array(5).fill({ value: "x" }) });
+  await admin.deleteRecords(topic, { before: { offset: 3 } });
+  await using consumer = log.consumer({ group: topic, topics: [topic], commit: "manual" });
+  for await (const _ of consumer) break;
+  expect((await admin.groupLag(topic)).map(({ lag, missed }) => [lag, missed])).toEqual([
+    [2n, undefined],
+  ]);
+});
+
 describe("offsets of one topic", () => {
   const topic = "refunds";
   const at = (partition: number) => ({ topic, partition, offset: 0n, metadata: "" });

@@ -15,6 +15,7 @@ function group(groupId: string, offsets: readonly number[], memberCount = 0): Gr
     groupId,
     members: { size: memberCount },
     offsets: PersistentMap.of(entries),
+    begun: new Map(),
   } as unknown as Group;
 }
 
@@ -39,6 +40,16 @@ describe("groupLags", () => {
   it("sums a group's partitions by topic and leaves out those without a known end", async () => {
     const groups = [group("near", [100, 95, 0]), group("far", [10, 20]), group("ahead", [120, -1])];
     expect(await lagsOf(groups)).toEqual(["far orders 170", "near orders 5", "ahead orders 0"]);
+  });
+
+  it("counts a partition without an offset only if the group reads it from its start", async () => {
+    const grown = { ...group("grown", [100]), begun: new Map([[TOPIC, 1]]) } as Group;
+    const groups = [grown, group("reset", [100, -2]), group("partial", [100])];
+    expect(await lagsOf(groups)).toEqual([
+      "grown orders 100",
+      "reset orders 100",
+      "partial orders 0",
+    ]);
   });
 
   it("shows the 5,000 furthest behind", async () => {

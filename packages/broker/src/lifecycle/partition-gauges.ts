@@ -1,12 +1,14 @@
 import {
   type GroupNumber,
+  type GroupPlace,
+  groupPlaceOf,
   type Lag,
   lagWithin,
   type OffsetBounds,
   type Timers,
   type TopicId,
 } from "@stratalog/base";
-import { type Group, memberCount, parsePartitionKey } from "@stratalog/groups";
+import { type Group, isReadFromFirst, memberCount, parsePartitionKey } from "@stratalog/groups";
 import type { ClusterView } from "@stratalog/metadata";
 import type { LeaderTable, KnownBounds, ReplicaRegistry } from "@stratalog/replicas";
 import type { BrokerMetrics, Series } from "../telemetry/broker-metrics.ts";
@@ -20,12 +22,12 @@ const LAGS_MAX = 5_000;
 /** Offsets to parse in one iteration of the event loop. */
 const OFFSETS_PER_TURN = 20_000;
 
-/** A group's committed offsets in one topic. The two lists have the same order. */
+/** Where a group goes on in the partitions of one topic. The two lists have the same order. */
 interface TopicCommits {
   readonly topicId: TopicId;
   readonly topic: string;
   readonly partitions: number[];
-  readonly offsets: number[];
+  readonly places: GroupPlace[];
 }
 
 /** A group's offsets are an immutable value, so those of an unused group are parsed only once. */
@@ -126,11 +128,16 @@ export async function groupLags(
     parsedCount = 0;
     await pause?.();
   }
-  const boundsByTopic = await boundsOf(all.flatMap(commitsOf), { view, bounds });
+  const placed = all.map((group) => ({
+    group,
+    topics: commitsOf(group).map((commits) => withUncommitted(commits, group, view)),
+  }));
+  const everyTopic = placed.flatMap(({ topics }) => topics);
+  const boundsByTopic = await boundsOf(everyTopic, { view, bounds });
   const [used, unused]: [TopicLag[], TopicLag[]] = [[], []];
-  for (const group of all) {
+  for (const { group, topics } of placed) {
     const lags = memberCount(group) > 0 ? used : unused;
-    for (const commits of commitsOf(group)) {
+    for (const commits of topics) {
       const sums = lagOf(commits, boundsByTopic.get(commits.topicId) ?? []);
       if (sums === undefined) continue;
       // A restore may have renamed the topic since the commit.
@@ -147,16 +154,32 @@ function commitsOf(group: Group): readonly TopicCommits[] {
   const known = parsedCommits.get(group.offsets);
   if (known !== undefined) return known;
   const byTopic = new Map<TopicId, TopicCommits>();
-  group.offsets.forEach(({ topic, offset }, key) => {
-    if (offset < 0) return;
+  group.offsets.forEach((stored, key) => {
+    const [{ topic }, place] = [stored, groupPlaceOf(stored)];
+    if (place === undefined) return;
     const { topicId, partition } = parsePartitionKey(key);
-    const commits = byTopic.getOrInsert(topicId, { topicId, topic, partitions: [], offsets: [] });
+    const commits = byTopic.getOrInsert(topicId, { topicId, topic, partitions: [], places: [] });
     commits.partitions.push(partition);
-    commits.offsets.push(offset);
+    commits.places.push(place);
   });
   const parsed = [...byTopic.values()];
   parsedCommits.set(group.offsets, parsed);
   return parsed;
+}
+
+/** Adds the partitions that the group will read from their first record, such as new ones. */
+function withUncommitted(
+  commits: TopicCommits,
+  group: Group,
+  { image }: GroupLagDependencies["view"],
+): TopicCommits {
+  const { topicId, partitions, places } = commits;
+  const existing = image.topics.get(topicId)?.partitions ?? [];
+  if (partitions.length >= existing.length) return commits;
+  const uncommitted = new Set(existing.keys()).difference(new Set(partitions));
+  const added = [...uncommitted].filter((each) => isReadFromFirst(group, topicId, each));
+  const firsts = added.map((): GroupPlace => "first");
+  return { ...commits, partitions: [...partitions, ...added], places: [...places, ...firsts] };
 }
 
 /** The bounds of the partitions that have commits and still exist, by topic and partition. */
@@ -182,14 +205,14 @@ async function boundsOf(
 
 /** Undefined when no partition's bounds are known. */
 function lagOf(
-  { partitions, offsets }: TopicCommits,
+  { partitions, places }: TopicCommits,
   byPartition: readonly (OffsetBounds | undefined)[],
 ): Lag | undefined {
   let sums: { lag: number; missed: number } | undefined;
   for (let at = 0; at < partitions.length; at++) {
     const bounds = byPartition[partitions[at] as number];
     if (bounds === undefined) continue;
-    const { lag, missed } = lagWithin(offsets[at] as number, bounds);
+    const { lag, missed } = lagWithin(places[at] as GroupPlace, bounds);
     sums ??= { lag: 0, missed: 0 };
     sums.lag += lag;
     sums.missed += missed;

@@ -89,7 +89,7 @@ Examples:
         const { groupId, state, coordinator, members } = described;
         if (options.output === "table") {
           const known = partitions.reduce((sum, each) => sum + (each.lag ?? 0n), 0n);
-          // The lag is unknown without a committed offset or an answer of the leader.
+          // The lag is unknown without the group's start or an answer of the leader.
           const isWhole =
             described.hasHiddenTopics !== true && partitions.every(({ lag }) => lag !== undefined);
           const lag = isWhole ? known : `at least ${known}`;

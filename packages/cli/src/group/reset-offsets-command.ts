@@ -31,8 +31,8 @@ Examples:
   strata group reset-offsets billing --to @2026-01-31T12:00 --topic orders --execute
   strata group reset-offsets billing --shift -100 --topic orders --partition 3 --execute
 
-The group must have no members. Without --topic, the command resets every partition that has a
-committed offset. An offset outside a partition's range is moved to the nearest end.`;
+The group must have no members. Without --topic, the command resets every topic in which the group
+has offsets. An offset outside a partition's range is moved to the nearest end.`;
 
 /** Adds `strata group reset-offsets`. */
 export function addResetOffsets(group: Command, context: CliContext): void {

@@ -373,8 +373,9 @@ export interface GroupLag {
    */
   readonly end: bigint | undefined;
   /**
-   * The number of offsets from `committed` to `end`, or to an open transaction that the group must
-   * wait for. Those in `missed` do not count. It is undefined if `committed` or `end` is.
+   * The number of offsets from where the group will go on to `end`, or to an open transaction that
+   * it must wait for. Those in `missed` do not count. It is undefined if `end` is, or if only the
+   * `from` of the group's next consumer decides where it begins.
    */
   readonly lag: bigint | undefined;
   /**
@@ -403,7 +404,7 @@ export interface OffsetResetOptions extends AdminChangeOptions {
   /** Where the group continues reading. */
   readonly to: ResetPoint;
   /**
-   * The topics whose offsets are reset. Default: every partition for which the group has an offset.
+   * The topics whose offsets are reset. Default: every topic in which the group has an offset.
    */
   readonly topics?: readonly string[];
   /** A single topic, instead of `topics`. */
@@ -420,7 +421,7 @@ export interface PartitionReset {
   readonly topic: string;
   /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /** The committed offset before the reset, or undefined if there was none. */
+  /** Where the group would have gone on. It is undefined if its next consumer would have decided. */
   readonly from: bigint | undefined;
   /** The new offset. It is always within the partition's range. */
   readonly to: bigint;

@@ -73,12 +73,12 @@ import { describeBroker } from "../admin/describe-broker.ts";
 import { changeDrain, describeDrain } from "../admin/drain.ts";
 import {
   askForGroup,
+  askForLag,
   commitOffsets,
   deleteEmptyGroup,
   deleteOffsets,
   resetOffsets,
 } from "../groups/admin/group-changes.ts";
-import { groupLag } from "../groups/admin/group-offsets.ts";
 import { describeErasure } from "../streams/erasure-confirmation.ts";
 import type { ErasureDescription, WrittenErasure } from "../admin/erasure-types.ts";
 import { describeKeyIndex, type KeyIndexDescription } from "../admin/key-index.ts";
@@ -511,13 +511,12 @@ export class Admin {
   }
 
   /**
-   * Returns a group's lag in each partition that has an owner or a committed offset. Topics that the
+   * Returns a group's lag in each partition of the topics that it reads. Topics that the
    * user may not describe are left out, with a warning in the log; `describeGroup` then reports
    * `hasHiddenTopics`. Rejects with GROUP_NOT_FOUND if the group does not exist.
    */
   async groupLag(groupId: string, options: AdminCallOptions = {}): Promise<readonly GroupLag[]> {
-    const { signal } = this.#read("groupLag", options);
-    return await groupLag(this.#cluster, await askForGroup(this.#cluster, groupId, signal), signal);
+    return await askForLag(this.#cluster, groupId, this.#read("groupLag", options).signal);
   }
 
   /**

@@ -1,3 +1,5 @@
+import { type GroupPlace, nextOffsetAt } from "./group-place.ts";
+
 /** The records that a partition has: those from `start` up to, but not including, `end`. */
 export interface OffsetBounds {
   readonly start: number;
@@ -13,7 +15,8 @@ export interface Lag {
 }
 
 /** Deleted records are no lag, or a group would stay behind in a partition that is empty. */
-export function lagWithin(committed: number, { start, end }: OffsetBounds): Lag {
+export function lagWithin(place: GroupPlace, { start, end }: OffsetBounds): Lag {
+  const committed = nextOffsetAt(place, start);
   const next = Math.max(committed, start);
   return { lag: Math.max(0, end - next), missed: next - committed };
 }

@@ -20,3 +20,8 @@ export function groupPlaceOf({ offset, metadata, fromFirst }: StoredPlace): Grou
   if (offset < 0) return fromFirst === true ? "first" : undefined;
   return offset === 0 && metadata === FIRST_RECORD_METADATA ? "first" : offset;
 }
+
+/** The offset that a place stands for, in a partition whose first record is at `start`. */
+export function nextOffsetAt(place: GroupPlace, start: number): number {
+  return place === "first" ? start : place;
+}

@@ -1,7 +1,9 @@
 // The calls of `Admin` that change a group. Their dry runs change nothing on any broker.
 import { CodedError } from "@stratalog/base";
+import type { DescribeGroupResponse } from "@stratalog/protocol";
 import type { Cluster } from "../../connection/cluster.ts";
-import { innerOffset } from "../committer.ts";
+import { partitionName } from "../../core/topic-partition.ts";
+import { type CommitOffset, innerOffset } from "../committer.ts";
 import type { OffsetCommit } from "../consumer-options.ts";
 import { callCoordinator } from "../../connection/group-calls.ts";
 import type { TakenChange } from "../../admin/admin-call.ts";
@@ -9,12 +11,13 @@ import type {
   CommittedOffset,
   DeleteOffsetsOptions,
   GroupDescription,
+  GroupLag,
   OffsetResetOptions,
   PartitionReset,
 } from "../../admin/admin-types.ts";
 import { groupDescription, publicCommits } from "../../admin/describe.ts";
 import { warnUnlessAllowed } from "../../admin/own-permissions.ts";
-import { planReset, refuseMembers } from "./group-offsets.ts";
+import { committedOffsets, groupLag, planReset, refuseMembers } from "./group-offsets.ts";
 
 type Change = Pick<TakenChange<unknown>, "signal" | "isDryRun">;
 
@@ -26,8 +29,16 @@ export async function askForGroup(
   groupId: string,
   signal: AbortSignal | undefined,
 ): Promise<GroupDescription> {
-  const call = { method: "describeGroup", request: { groupId }, signal } as const;
-  return groupDescription(await callCoordinator(cluster, groupId, call));
+  return groupDescription(await describe(cluster, groupId, signal));
+}
+
+/** Asks for a group's offsets, and for the ends of its partitions. */
+export async function askForLag(
+  cluster: Cluster,
+  groupId: string,
+  signal: AbortSignal | undefined,
+): Promise<readonly GroupLag[]> {
+  return await groupLag(cluster, await describe(cluster, groupId, signal), signal);
 }
 
 /** Plans a reset, and commits its offsets unless it is a dry run. */
@@ -39,7 +50,8 @@ export async function resetOffsets(
   const { to, topic, partition } = options;
   const topics = options.topics ?? (topic === undefined ? undefined : [topic]);
   const partitions = options.partitions ?? (partition === undefined ? undefined : [partition]);
-  const plan = await planReset(cluster, await groupIfAny(cluster, groupId, signal), {
+  const group = await groupIfAny(cluster, groupId, signal);
+  const plan = await planReset(cluster, group, {
     groupId,
     to,
     ...(topics && { topics }),
@@ -49,7 +61,11 @@ export async function resetOffsets(
   const offsets = plan.map((each) => ({ ...each, offset: each.to }));
   // A shift from offsets that a consumer has left since would repeat or skip all that it has read.
   const isShift = typeof to === "object" && "shift" in to;
-  const expected = isShift ? plan.map((each) => ({ ...each, offset: each.from ?? 0n })) : undefined;
+  const committed = committedOffsets(group);
+  const expected = (isShift ? plan : []).map((each) => {
+    const offset = committed.get(partitionName(each)) ?? -1;
+    return { topic: each.topic, partition: each.partition, offset };
+  });
   try {
     await commitOffsets(cluster, { groupId, offsets, expected }, { signal, isDryRun });
   } catch (error) {
@@ -105,14 +121,14 @@ export async function commitOffsets(
   commit: {
     readonly groupId: string;
     readonly offsets: readonly OffsetCommit[];
-    readonly expected?: readonly OffsetCommit[] | undefined;
+    readonly expected?: readonly CommitOffset[];
   },
   { signal, isDryRun }: Change,
 ): Promise<void> {
   const { groupId } = commit;
   const offsets = commit.offsets.map(innerOffset);
   if (!isDryRun) {
-    const request = { groupId, offsets, expectedOffsets: commit.expected?.map(innerOffset) };
+    const request = { groupId, offsets, expectedOffsets: commit.expected };
     await callCoordinator(cluster, groupId, { method: "commitOffsets", request, signal });
     return;
   }
@@ -143,13 +159,21 @@ function hasMembers(code: "GROUP_NOT_EMPTY" | "UNKNOWN_MEMBER", groupId: string)
   });
 }
 
+function describe(
+  cluster: Cluster,
+  groupId: string,
+  signal: AbortSignal | undefined,
+): Promise<DescribeGroupResponse> {
+  return callCoordinator(cluster, groupId, { method: "describeGroup", request: { groupId }, signal });
+}
+
 async function groupIfAny(
   cluster: Cluster,
   groupId: string,
   signal: AbortSignal | undefined,
-): Promise<GroupDescription | undefined> {
+): Promise<DescribeGroupResponse | undefined> {
   try {
-    return await askForGroup(cluster, groupId, signal);
+    return await describe(cluster, groupId, signal);
   } catch (error) {
     if (CodedError.is(error) && error.code === "GROUP_NOT_FOUND") return undefined;
     throw error;

@@ -26,7 +26,8 @@ it("returns the lag of other partitions when one has no leader", async () => {
     assignor: "uniform",
     coordinator: 1,
     members: [],
-    offsets: [0, 1].map((partition) => ({ topic: "orders", partition, offset: 5n, metadata: "" })),
+    offsets: [0, 1].map((partition) => ({ topic: "orders", partition, offset: 5, metadata: "" })),
+    fromFirst: [],
   };
   const over = Promise.allSettled([groupLag(cluster, group, undefined)]);
   await time.advanceAsync(40_000);

@@ -1,4 +1,13 @@
-import { CodedError, type Lag, lagWithin, present } from "@stratalog/base";
+import {
+  CodedError,
+  type GroupPlace,
+  type Lag,
+  lagWithin,
+  nextOffsetAt,
+  present,
+} from "@stratalog/base";
+import type { DescribeGroupResponse } from "@stratalog/protocol";
+import { groupPlaces } from "../core/group-places.ts";
 import { type ResetRule, resetTarget } from "../core/offset-reset.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { placeOf } from "../../core/options/option-kind.ts";
@@ -9,7 +18,6 @@ import type { FoundOffset } from "../../connection/ask-leaders.ts";
 import type { Cluster } from "../../connection/cluster.ts";
 import { listOffsets, type OffsetSpec } from "../../connection/list-offsets.ts";
 import type {
-  GroupDescription,
   GroupLag,
   OffsetResetOptions,
   PartitionReset,
@@ -31,13 +39,16 @@ interface FoundBounds {
   readonly end: FoundOffset;
 }
 
-/** The lag of a group in every partition that a member owns or that has an offset. */
+/**
+ * The lag of a group in the topics that it reads. A partition is left out only if it is empty, and
+ * the group has neither an owner nor a place in it.
+ */
 export async function groupLag(
   cluster: Cluster,
-  group: GroupDescription,
+  group: DescribeGroupResponse,
   signal: AbortSignal | undefined,
 ): Promise<readonly GroupLag[]> {
-  if (group.hasHiddenTopics === true) {
+  if (group.hasHiddenTopics) {
     const text = `${hiddenTopicsText(group)}, so their lag is not included`;
     warnOnce(cluster.environment.logger, { group: group.groupId }, text);
   }
@@ -46,14 +57,17 @@ export async function groupLag(
       ungroup(owned).map((each) => [partitionName(each), { memberId, clientId }] as const),
     ),
   );
-  const committed = committedOffsets(group);
-  const all = [...group.members.flatMap(({ owned }) => ungroup(owned)), ...group.offsets];
-  const partitions = [...new Map(all.map((each) => [partitionName(each), each])).values()];
-  const bounds = await boundsOf(cluster, partitions, signal);
+  const [committed, placeIn] = [committedOffsets(group), groupPlaces(group)];
+  const owned = group.members.flatMap((member) => member.owned);
+  const read = [...ungroup([...owned, ...group.fromFirst]), ...group.offsets];
+  const bounds = await boundsOf(cluster, topicsOf(read), signal);
+  const used = [...bounds.values()].flatMap(({ start, end }) => (end.offset > start ? end : []));
+  const partitions = [...new Map([...read, ...used].map((each) => [partitionName(each), each])).values()];
   return partitions.toSorted(byPlace).map(({ topic, partition }) => {
     const key = partitionName({ topic, partition });
     const [offset, found] = [committed.get(key), bounds.get(key)];
-    const behind = offset === undefined || found === undefined ? undefined : lagAt(offset, found);
+    const place = placeIn({ topic, partition });
+    const behind = place === undefined || found === undefined ? undefined : lagAt(place, found);
     const heldBy = found && holderAt(found.end);
     return publicResult({
       topic,
@@ -70,53 +84,54 @@ export async function groupLag(
 }
 
 /** A group that is past the stable offset reads uncommitted records, and so waits for nothing. */
-function lagAt(offset: number, { start, end }: FoundBounds): Lag {
-  const stableOffset = stableOffsetAt(end);
+function lagAt(place: GroupPlace, { start, end }: FoundBounds): Lag {
+  const [offset, stableOffset] = [nextOffsetAt(place, start), stableOffsetAt(end)];
   return lagWithin(offset, { start, end: offset > stableOffset ? end.offset : stableOffset });
 }
 
 /**
  * Computes the offsets that a reset would set. Rejects with GROUP_NOT_EMPTY while the group has
- * members, and with INVALID_REQUEST when a shift finds no committed offset to start from.
+ * members, and with INVALID_REQUEST when a shift has nothing to start from in a named partition.
  */
 export async function planReset(
   cluster: Cluster,
-  group: GroupDescription | undefined,
+  group: DescribeGroupResponse | undefined,
   request: ResetRequest,
 ): Promise<readonly PartitionReset[]> {
   refuseMembers(group, request.groupId);
   const { to, signal } = request;
-  const committed = group === undefined ? new Map<string, number>() : committedOffsets(group);
+  const placeIn = groupPlaces(group ?? { offsets: [], fromFirst: [] });
   const partitions = await wantedPartitions(cluster, group, request);
   const earliest = await lookUp(cluster, partitions, "earliest", signal);
   const latest = await lookUp(cluster, partitions, "latest", signal);
   const rule = ruleOf(to);
   const isByTime = typeof rule === "object" && "timestampMs" in rule;
   const atTime = isByTime ? await lookUp(cluster, partitions, rule, signal) : [];
-  return partitions.map((each, index) => {
-    const known = committed.get(partitionName(each));
+  return partitions.flatMap((each, index) => {
+    const place = placeIn(each);
     const end = present(latest[index], "the partition's end");
     const range = {
       earliest: earliest[index]?.offset ?? 0,
       latest: rule === "latest" ? stableOffsetAt(end) : end.offset,
     };
     const target = resetTarget(
-      { ...each, ...range, committed: known, atTime: atTime[index]?.offset },
+      { ...each, ...range, place, atTime: atTime[index]?.offset },
       rule,
     );
     if (target === undefined) {
+      if (request.topics === undefined) return [];
       const message = `${partitionName(each)} has no committed offset to shift from`;
       throw new CodedError("INVALID_REQUEST", message);
     }
     const { topic, partition } = each;
     const lag = toPublicOffset(lagAt(target, { start: range.earliest, end }).lag);
-    const place = { topic, partition, from: publicOffset(known), to: toPublicOffset(target) };
-    return publicResult({ ...place, lag });
+    const from = place === undefined ? place : toPublicOffset(nextOffsetAt(place, range.earliest));
+    return publicResult({ topic, partition, from, to: toPublicOffset(target), lag });
   });
 }
 
 /** Throws GROUP_NOT_EMPTY while the group has members, because they would overwrite the offsets. */
-export function refuseMembers(group: GroupDescription | undefined, groupId: string): void {
+export function refuseMembers(group: DescribeGroupResponse | undefined, groupId: string): void {
   const memberCount = group?.members.length ?? 0;
   if (memberCount === 0) return;
   throw new CodedError(
@@ -140,7 +155,7 @@ function ruleOf(to: ResetPoint): ResetRule {
 
 async function wantedPartitions(
   cluster: Cluster,
-  group: GroupDescription | undefined,
+  group: DescribeGroupResponse | undefined,
   { topics, partitions, signal }: ResetRequest,
 ): Promise<readonly TopicPartition[]> {
   if (partitions !== undefined && topics?.length !== 1) {
@@ -149,27 +164,8 @@ async function wantedPartitions(
       "partitions can only be selected together with exactly one topic",
     );
   }
-  if (topics === undefined) {
-    const known = (group?.offsets ?? []).map(({ topic, partition }) => ({ topic, partition }));
-    if (group?.hasHiddenTopics === true) {
-      const hidden = hiddenTopicsText(group);
-      if (known.length === 0) {
-        throw new CodedError(
-          "ACCESS_DENIED",
-          `${hidden}, and no others: there is nothing to reset`,
-        );
-      }
-      const text = `${hidden}, so the reset leaves their offsets as they are`;
-      cluster.environment.logger.warn({ group: group.groupId }, text);
-    }
-    if (known.length > 0) return known.toSorted(byPlace);
-    throw new CodedError(
-      "INVALID_REQUEST",
-      "the group has no offsets: check its name, or name the topics to set",
-    );
-  }
   const all: TopicPartition[] = [];
-  for (const topic of topics) {
+  for (const topic of topics ?? committedTopics(cluster, group)) {
     if (partitions !== undefined) await cluster.topic(topic, signal);
     const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
     all.push(...numbers.map((partition) => ({ topic, partition })));
@@ -177,20 +173,44 @@ async function wantedPartitions(
   return all;
 }
 
-/** The bounds by partition; partitions without a leader or a topic are left out. */
+/** The topics in which a group has offsets. Throws if there is none. */
+function committedTopics(
+  cluster: Cluster,
+  group: DescribeGroupResponse | undefined,
+): readonly string[] {
+  const topics = topicsOf(group?.offsets ?? []);
+  if (group?.hasHiddenTopics === true) {
+    const hidden = hiddenTopicsText(group);
+    if (topics.length === 0) {
+      throw new CodedError("ACCESS_DENIED", `${hidden}, and no others: there is nothing to reset`);
+    }
+    const text = `${hidden}, so the reset leaves their offsets as they are`;
+    cluster.environment.logger.warn({ group: group.groupId }, text);
+  }
+  if (topics.length > 0) return topics;
+  throw new CodedError(
+    "INVALID_REQUEST",
+    "the group has no offsets: check its name, or name the topics to set",
+  );
+}
+
+function topicsOf(partitions: readonly TopicPartition[]): readonly string[] {
+  return [...new Set(partitions.map(({ topic }) => topic))].toSorted();
+}
+
+/** The bounds of all partitions of the topics; those without a leader or a topic are left out. */
 async function boundsOf(
   cluster: Cluster,
-  partitions: readonly TopicPartition[],
+  topics: readonly string[],
   signal: AbortSignal | undefined,
 ): Promise<ReadonlyMap<string, FoundBounds>> {
-  const topics = [...new Set(partitions.map(({ topic }) => topic))];
   const bounds = new Map<string, FoundBounds>();
   const asked = topics.map(async (topic) => {
     await cluster.refresh([topic], signal);
     const { leaders } = await cluster.topic(topic, signal);
     // Waiting for a missing leader would time out the answers of all others.
-    const led = partitions.filter(
-      (each) => each.topic === topic && leaders[each.partition] !== undefined,
+    const led = [...leaders.keys()].flatMap((partition) =>
+      leaders[partition] === undefined ? [] : { topic, partition },
     );
     const [starts, ends] = await Promise.all([
       lookUp(cluster, led, "earliest", signal),
@@ -223,12 +243,13 @@ function lookUp(
   return listOffsets(cluster, queries, signal);
 }
 
-function hiddenTopicsText({ groupId }: GroupDescription): string {
+function hiddenTopicsText({ groupId }: DescribeGroupResponse): string {
   return `group ${groupId} reads topics that this user has no permission to describe`;
 }
 
-function committedOffsets(group: GroupDescription): ReadonlyMap<string, number> {
-  return new Map(group.offsets.map((each) => [partitionName(each), Number(each.offset)]));
+/** By the name of their partition. */
+export function committedOffsets(group: DescribeGroupResponse | undefined): ReadonlyMap<string, number> {
+  return new Map(group?.offsets.map((each) => [partitionName(each), each.offset]));
 }
 
 function byPlace(a: TopicPartition, b: TopicPartition): number {

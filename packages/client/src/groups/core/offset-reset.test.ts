@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type ResetRule, resetTarget } from "./offset-reset.ts";
 
-const partition = { topic: "orders", partition: 0, earliest: 100, latest: 200, committed: 150 };
+const partition = { topic: "orders", partition: 0, earliest: 100, latest: 200, place: 150 };
 
 describe("the offset that a reset sets", () => {
   test.each<[ResetRule, number]>([
@@ -24,8 +24,12 @@ describe("the offset that a reset sets", () => {
     expect(resetTarget({ ...partition, atTime: 230 }, to)).toBe(200);
   });
 
+  test("by shift counts from the first record where the group would begin there", () => {
+    expect(resetTarget({ ...partition, place: "first", atTime: undefined }, { shift: 1 })).toBe(101);
+  });
+
   test("by shift needs something to shift from", () => {
-    const nothing = { ...partition, committed: undefined, atTime: undefined };
+    const nothing = { ...partition, place: undefined, atTime: undefined };
     expect(resetTarget(nothing, { shift: -1 })).toBeUndefined();
   });
 });

@@ -1,3 +1,4 @@
+import { type GroupPlace, nextOffsetAt } from "@stratalog/base";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 
 /**
@@ -16,8 +17,8 @@ export interface ResetPartition extends TopicPartition {
   readonly earliest: number;
   /** The highest offset that the group can be reset to. */
   readonly latest: number;
-  /** The group's committed offset, or undefined if it has none. */
-  readonly committed: number | undefined;
+  /** Where the group would go on without the reset, or undefined if that is not known. */
+  readonly place: GroupPlace | undefined;
   /**
    * The offset of the first record at or after the rule's `timestampMs`. It is undefined for other
    * rules.
@@ -27,14 +28,14 @@ export interface ResetPartition extends TopicPartition {
 
 /**
  * Computes the offset that a reset would set in one partition. Returns undefined if the rule is a
- * shift and the group has no committed offset.
+ * shift and the group has no place.
  */
 export function resetTarget(partition: ResetPartition, to: ResetRule): number | undefined {
-  const { earliest, latest, committed, atTime } = partition;
+  const { earliest, latest, place, atTime } = partition;
   const within = (offset: number): number => Math.min(Math.max(offset, earliest), latest);
   if (to === "earliest") return earliest;
   if (to === "latest") return latest;
   if ("offset" in to) return within(Number(to.offset));
   if ("timestampMs" in to) return within(atTime ?? latest);
-  return committed === undefined ? undefined : within(committed + to.shift);
+  return place === undefined ? undefined : within(nextOffsetAt(place, earliest) + to.shift);
 }

@@ -1,6 +1,6 @@
 import { type GroupId, type MemberId, PersistentMap, type TopicId } from "@stratalog/base";
 import type { ClassicGeneration } from "./classic/classic-generation.ts";
-import type { PartitionKey } from "./partition-key.ts";
+import { type PartitionKey, toPartitionKey } from "./partition-key.ts";
 import type { TopicsView } from "./topics-view.ts";
 
 /** The algorithm that distributes partitions. */
@@ -154,6 +154,15 @@ export function wantsTopic(
 export function isLaterPartition(group: Group, topicId: TopicId, partition: number): boolean {
   const countAtFirst = group.begun.get(topicId);
   return countAtFirst !== undefined && partition >= countAtFirst;
+}
+
+/** The offset that Kafka's clients commit to reset a group to the first record. */
+const EARLIEST_MARK = -2;
+
+/** Whether a partition has no offset, and is read from its first record whatever a member asks for. */
+export function isReadFromFirst(group: Group, topicId: TopicId, partition: number): boolean {
+  const offset = group.offsets.get(toPartitionKey(topicId, partition))?.offset ?? -1;
+  return offset === EARLIEST_MARK || (offset < 0 && isLaterPartition(group, topicId, partition));
 }
 
 /** Members of both types. */

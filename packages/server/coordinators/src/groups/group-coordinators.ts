@@ -19,7 +19,7 @@ import type { GroupsPartition, GroupsSettings } from "./groups-partition.ts";
 import { KafkaGroupRouter } from "./kafka-group-router.ts";
 import { CoordinatedSession } from "./member-session.ts";
 import { commitAll } from "./offset-commits.ts";
-import { allOffsets, offsetsIn, offsetsWithPending } from "./offset-reads.ts";
+import { allOffsets, offsetsIn, offsetsWithPending, partitionsFromFirst } from "./offset-reads.ts";
 import { whenStable } from "./stable-offsets.ts";
 
 /**
@@ -135,13 +135,14 @@ export class GroupCoordinators implements GroupCoordinator {
     const id = groupId as GroupId;
     const { replica, state } = await this.#read(id);
     const group = state.groups.get(id);
-    const stored = allOffsets(group, this.#host.context.view.image);
-    const offsets = stored.filter(({ offset }) => offset >= 0);
+    const { image } = this.#host.context.view;
+    const offsets = allOffsets(group, image).filter(({ offset }) => offset >= 0);
+    const fromFirst = partitionsFromFirst(group, new Set(offsets.map(({ topic }) => topic)), image);
     const live = replica.classic.find(id);
     const classic = classicDetails({ groupId, stored: group, live });
     if (classic !== undefined && live !== undefined && classic.members.length > 0) {
       const leftMs = (memberId: string): number => replica.classic.leftMs(id, memberId as MemberId);
-      return { ...classicAsGroup(classic, live.generation, leftMs), offsets };
+      return { ...classicAsGroup(classic, live.generation, leftMs), offsets, fromFirst };
     }
     if (group === undefined) {
       throw new CodedError("GROUP_NOT_FOUND", `there is no group ${JSON.stringify(groupId)}`);
@@ -157,6 +158,7 @@ export class GroupCoordinators implements GroupCoordinator {
         expiresInMs: replica.leftMs(id, member.memberId),
       })),
       offsets,
+      fromFirst,
     };
   }
 

@@ -1,7 +1,7 @@
 import type { TopicId } from "@stratalog/base";
 import {
   type Group,
-  isLaterPartition,
+  isReadFromFirst,
   offsetFields,
   parsePartitionKey,
   type PartitionKey,
@@ -10,9 +10,6 @@ import {
 } from "@stratalog/groups";
 import { type MetadataImage, topicByName } from "@stratalog/metadata";
 import type { GroupOffset, NamedPartitions } from "@stratalog/services";
-
-/** The offset that Kafka's clients commit to reset a group to the first record. */
-const EARLIEST_MARK = -2;
 
 /** The committed offsets of the given partitions, or all. */
 export function offsetsIn(
@@ -70,6 +67,21 @@ export function allOffsets(group: Group | undefined, image: MetadataImage): read
     );
 }
 
+/** The partitions without an offset that a group reads from their first record, in these topics. */
+export function partitionsFromFirst(
+  group: Group | undefined,
+  topics: ReadonlySet<string>,
+  image: MetadataImage,
+): readonly NamedPartitions[] {
+  return [...topics].flatMap((topic) => {
+    const known = topicByName(image, topic);
+    if (group === undefined || known === undefined) return [];
+    const all = [...known.partitions.keys()];
+    const partitions = all.filter((each) => isReadFromFirst(group, known.topicId, each));
+    return partitions.length === 0 ? [] : [{ topic, partitions }];
+  });
+}
+
 /**
  * Finds topic ids by name. A coordinator that is cut off from the controller may not know a topic
  * yet. It then takes the id from the group's offsets; otherwise the members would get no
@@ -107,12 +119,9 @@ function offsetOf(
   const nothing = { topic, partition, offset: -1, metadata: "" };
   if (topicId === undefined || group === undefined) return nothing;
   const committed = group.offsets.get(toPartitionKey(topicId, partition));
-  if (committed === undefined) {
-    // A partition that was created after the group subscribed is read from its first record.
-    return { ...nothing, fromFirst: isLaterPartition(group, topicId, partition) };
-  }
+  const fromFirst = isReadFromFirst(group, topicId, partition);
+  if (committed === undefined) return { ...nothing, fromFirst };
   const { offset, leaderEpoch, metadata } = committed;
-  const fromFirst = offset === EARLIEST_MARK || isLaterPartition(group, topicId, partition);
   return {
     topic,
     partition,

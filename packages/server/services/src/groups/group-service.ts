@@ -194,6 +194,7 @@ function withTopics(group: GroupDetails, isVisible: (topic: string) => boolean):
   return {
     ...group,
     offsets: group.offsets.filter(hasVisibleTopic),
+    ...(group.fromFirst && { fromFirst: group.fromFirst.filter(hasVisibleTopic) }),
     members: group.members.map((member) => ({
       ...member,
       topics: member.topics.filter(isVisible),

@@ -133,6 +133,8 @@ export interface GroupDetails {
   readonly assignor: string;
   readonly members: readonly MemberDetails[];
   readonly offsets: readonly GroupOffset[];
+  /** The partitions of the topics in `offsets` that have none, and are read from their start. */
+  readonly fromFirst?: readonly NamedPartitions[];
   /** Whether topics were left out because the caller may not describe them. */
   readonly hasHiddenTopics?: boolean;
 }

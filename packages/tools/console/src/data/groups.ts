@@ -1,6 +1,6 @@
-import { CodedError, lagWithin, present } from "@stratalog/base";
+import { CodedError, type GroupPlace, lagWithin, nextOffsetAt, present } from "@stratalog/base";
 import { deadLetterTopicOf, type TopicPartition } from "@stratalog/client";
-import { type ResetRule, redriveGroupOf, resetTarget } from "@stratalog/client/internal";
+import { groupPlaces, type ResetRule, redriveGroupOf, resetTarget } from "@stratalog/client/internal";
 import type { DescribeGroupResponse, GroupMember, GroupSummary } from "@stratalog/protocol";
 import { browserClock } from "../browser/browser-time.ts";
 import { partitionLabel } from "../core/cluster-overview.ts";
@@ -18,6 +18,8 @@ const TRENDS_MAX = 1_000;
 export interface PartitionLag extends PlaceWithLeader {
   readonly owner: GroupMember | undefined;
   readonly committed: number | undefined;
+  /** Where the group goes on; undefined if its next consumer decides. */
+  readonly place: GroupPlace | undefined;
   readonly end: number | undefined;
   readonly lag: number | undefined;
   /** Records that were deleted before the group had read them. */
@@ -76,16 +78,17 @@ export async function progressOfGroups(
   return groups.map((group) => {
     const topics = topicsOf(group);
     const offsets = new Map(group.offsets.map((each) => [partitionLabel(each), each.offset]));
+    const placeIn = groupPlaces(group);
     const partitions = places
       .filter(({ topic }) => topics.includes(topic))
-      .map((place) => {
-        const committed = offsets.get(partitionLabel(place));
-        const [start, end] = [startOf(place), endOf(place)];
+      .map((each) => {
+        const [committed, place] = [offsets.get(partitionLabel(each)), placeIn(each)];
+        const [start, end] = [startOf(each), endOf(each)];
         const { lag, missed } =
-          committed === undefined || start === undefined || end === undefined
+          place === undefined || start === undefined || end === undefined
             ? {}
-            : lagWithin(committed, { start, end });
-        return { ...place, committed, end, lag, missed, owner: ownerOf(group, place) };
+            : lagWithin(place, { start, end });
+        return { ...each, committed, place, end, lag, missed, owner: ownerOf(group, each) };
       });
     const lag = totalOf(partitions, (each) => each.lag);
     const isPartial =
@@ -125,12 +128,13 @@ function ownerOf(
 
 /** The new offset of one partition. */
 export interface PlannedOffset extends TopicPartition {
-  readonly committed: number | undefined;
+  /** Where the group would have gone on; undefined if its next consumer would have decided. */
+  readonly from: number | undefined;
   readonly offset: number;
   readonly lag: number;
 }
 
-/** What a reset would store, by the rule of the SDK. A shift leaves out what has no offset. */
+/** What a reset would store, by the rule of the SDK. A shift leaves out what has no place. */
 export async function planGroupReset(
   partitions: readonly PartitionLag[],
   rule: ResetRule,
@@ -138,16 +142,15 @@ export async function planGroupReset(
   const isByTime = typeof rule === "object" && "timestampMs" in rule;
   const [startOf, endOf] = await lookUpBounds(partitions);
   const timeOf = isByTime ? await lookUpOffsets(partitions, rule) : endOf;
-  return partitions.flatMap((place) => {
-    const [earliest, latest, atTime] = [startOf(place), endOf(place), timeOf(place)];
+  return partitions.flatMap((each) => {
+    const [earliest, latest, atTime] = [startOf(each), endOf(each), timeOf(each)];
     if (earliest === undefined || latest === undefined || atTime === undefined) {
-      throw new CodedError("LEADER_NOT_AVAILABLE", `${partitionLabel(place)} has no leader`);
+      throw new CodedError("LEADER_NOT_AVAILABLE", `${partitionLabel(each)} has no leader`);
     }
-    const { topic, partition, committed } = place;
-    const offset = resetTarget({ ...place, earliest, latest, atTime }, rule);
-    return offset === undefined
-      ? []
-      : [{ topic, partition, committed, offset, lag: latest - offset }];
+    const { topic, partition, place } = each;
+    const offset = resetTarget({ ...each, earliest, latest, atTime }, rule);
+    const from = place === undefined ? place : nextOffsetAt(place, earliest);
+    return offset === undefined ? [] : [{ topic, partition, from, offset, lag: latest - offset }];
   });
 }
 

@@ -23,7 +23,8 @@ function briefOf(group: GroupDetails): GroupDetails {
   const gone = owners.filter(({ clientAddress }) => clientAddress === "");
   const busy = owners.filter(({ owned, target }) => countOf(owned) > countOf(target));
   const examples = new Set([gone, busy, owners].flatMap((kind) => kind.slice(0, EXAMPLE_COUNT)));
-  return { ...group, members: owners.filter((member) => examples.has(member)), offsets: [] };
+  const members = owners.filter((member) => examples.has(member));
+  return { ...group, members, offsets: [], fromFirst: [] };
 }
 
 function countOf(topics: readonly NamedPartitions[]): number {

@@ -41,7 +41,7 @@ const HIDDEN_TOPICS_NOTE =
 
 const COLUMNS: readonly TableColumn<PlannedOffset>[] = [
   { title: "Partition", cell: partitionLabel },
-  { title: "From", variant: "number", cell: ({ committed }) => committed?.toString() },
+  { title: "From", variant: "number", cell: ({ from }) => from?.toString() },
   { title: "To", variant: "number", cell: ({ offset }) => <b>{offset}</b> },
   { title: "Lag after", variant: "number", cell: ({ lag }) => lag },
 ];
@@ -78,11 +78,7 @@ export function ResetDialog({ progress }: { progress: GroupProgress }) {
   const [scope, setScope] = useState("");
   // A relative time such as -15m must not move at each poll.
   const rule = useMemo(() => ruleOf(kind, text.trim()), [kind, text]);
-  const chosen = partitions.filter((each) =>
-    scope === ""
-      ? each.committed !== undefined
-      : scope === each.topic || scope === partitionLabel(each),
-  );
+  const chosen = partitions.filter((each) => ["", each.topic, partitionLabel(each)].includes(scope));
   const loaded = useLoaded(
     async () => (rule === undefined ? [] : planGroupReset(chosen, rule)),
     [
@@ -98,7 +94,7 @@ export function ResetDialog({ progress }: { progress: GroupProgress }) {
   const submit = async (): Promise<void> => {
     // A chosen partition may have no offset. Its topic's others show whether the group still exists.
     const planned = new Set(plan.map(({ topic }) => topic));
-    const seen = scope === "" ? chosen : partitions.filter(({ topic }) => planned.has(topic));
+    const seen = partitions.filter(({ topic }) => planned.has(topic));
     await callApi("commitOffsets", {
       groupId,
       offsets: plan,
@@ -121,7 +117,7 @@ export function ResetDialog({ progress }: { progress: GroupProgress }) {
           label="Partitions"
           value={scope}
           onChange={setScope}
-          options={[["", "All with an offset"], ...scopes]}
+          options={[["", "All"], ...scopes]}
         />
         <Segments label="Reset to" choices={KINDS} value={kind} onChange={setKind} />
       </div>
@@ -138,14 +134,17 @@ export function ResetDialog({ progress }: { progress: GroupProgress }) {
 function PlanView({ plan }: { plan: readonly PlannedOffset[] }) {
   const moved = (sign: number): string =>
     plural(
-      totalOf(plan, ({ offset, committed = offset }) => Math.max(0, sign * (offset - committed))),
+      totalOf(plan, ({ offset, from = offset }) => Math.max(0, sign * (offset - from))),
       "record",
     );
+  const unknown = plan.filter(({ from, offset, lag }) => from === undefined && offset + lag > 0);
   return (
     <>
       <DataTable label="Plan" columns={COLUMNS} rows={plan} />
       <p>
         The group will read <b>{moved(-1)}</b> again and skip <b>{moved(1)}</b>.
+        {unknown.length > 0 &&
+          ` That leaves out ${plural(unknown.length, "partition")} in which it has no offset.`}
       </p>
     </>
   );
