@@ -215,6 +215,17 @@ it("a group that begins at the first remaining record has missed none", async ()
   ]);
 });
 
+it("strata consume starts a new group at the first record, and replays no older group", async () => {
+  const consume = (group: string) => run("consume", TOPIC, "--group", group, "--max", "20");
+  const first = await consume("fresh");
+  expect([first.code, first.stdout.trimEnd().split("\n").length]).toEqual([0, 20]);
+  await log.admin().commitOffsets("half", [{ topic: TOPIC, partition: 0, offset: 10 }]);
+  expect(await consume("half")).toMatchObject({
+    stdout: "",
+    stderr: expect.stringContaining("--from end"),
+  });
+});
+
 describe("offsets of one topic", () => {
   const topic = "refunds";
   const at = (partition: number) => ({ topic, partition, offset: 0n, metadata: "" });

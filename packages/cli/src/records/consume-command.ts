@@ -12,10 +12,10 @@ Examples:
   strata consume orders --from start --max 10 --json
   strata consume orders --from -10                        last ten per partition, then new ones
   strata consume orders --from @-15m
-  strata consume orders --group billing --from start      join a group and commit offsets
+  strata consume orders --group billing                   join a group and commit offsets
 
 Without --group, an offset outside a partition's range is moved to the nearest end. With --group,
---from must be start or end, and applies only to partitions without a committed offset. Each record
+--from must be start or end, and applies only to a topic that the group has not read yet. Each record
 is committed after it is printed, and the command fails at records that were deleted unread.
 
 Records in an open transaction, and all records after them, appear once the transaction ends. If
@@ -29,7 +29,7 @@ export function addConsumeCommand(program: Command, context: CliContext): void {
       "Prints the records of a topic as they arrive, alone or as a member of a consumer group.",
     )
     .option("--group <name>", "join this consumer group")
-    .option("--from <where>", POSITION_HELP, "end")
+    .option("--from <where>", `${POSITION_HELP} (default: end, or start with --group)`)
     .option("--max <count>", "stop after this many records", wholeNumber(1, 1_000_000_000))
     .option("--rack <name>", "read from replicas in this rack or availability zone")
     .option("--uncommitted", "include records of open and aborted transactions")

@@ -17,7 +17,7 @@ import { offsetsAt, type TopicReading } from "./offsets-at.ts";
 /** Options of `strata consume`. */
 export interface ConsumeCommandOptions extends ConnectionOptions {
   readonly group?: string;
-  readonly from: string;
+  readonly from?: string;
   readonly max?: number;
   readonly uncommitted?: boolean;
   readonly json?: boolean;
@@ -25,11 +25,12 @@ export interface ConsumeCommandOptions extends ConnectionOptions {
 
 /** Parses `--from`; returns a message when it is invalid. */
 export function parseStart(options: ConsumeCommandOptions): ReadPosition | string {
-  const start = parseReadPosition(options.from, machineClock.wallMs());
-  if (start === undefined) return `--from ${options.from}: write ${POSITION_HELP}`;
-  if (options.group !== undefined && start.kind !== "earliest" && start.kind !== "latest") {
+  const { group, from = group === undefined ? "end" : "start" } = options;
+  const start = parseReadPosition(from, machineClock.wallMs());
+  if (start === undefined) return `--from ${from}: write ${POSITION_HELP}`;
+  if (group !== undefined && start.kind !== "earliest" && start.kind !== "latest") {
     return (
-      `--from ${options.from}: a group starts at its committed offsets, so --from must be ` +
+      `--from ${from}: a group starts at its committed offsets, so --from must be ` +
       "start or end"
     );
   }
@@ -58,7 +59,7 @@ export async function runConsume(
     const wanted =
       options.group === undefined
         ? await withoutGroup(client, start, { topic, uncommitted, signal: context.signal })
-        : inGroup(options.group, topic, start);
+        : inGroup(options.group, topic, options.from === undefined ? undefined : start);
     const endWait = noteWait(context.output, wait, machineTimers);
     try {
       await using consumer = client.consumer({ ...wanted, uncommitted });
@@ -89,7 +90,9 @@ function waitText(topic: string, start: ReadPosition): string {
   return `Waiting for new records of ${topic}; --from start prints the existing ones.`;
 }
 
-function inGroup(group: string, topic: string, start: ReadPosition): ConsumerOptions {
+/** Without a start, the SDK refuses to replay records that the group may have skipped on purpose. */
+function inGroup(group: string, topic: string, start: ReadPosition | undefined): ConsumerOptions {
+  if (start === undefined) return { group, topics: [topic] };
   return { group, topics: [topic], from: start.kind === "earliest" ? "earliest" : "latest" };
 }
 

@@ -122,7 +122,8 @@ async function checkUnread(
   throw new CodedError(
     "INVALID_CONFIG",
     `group ${group} is not new and has no offset in ${partitionName(used)}, which has records: ` +
-      'create the consumer with from: "earliest" to read them, or from: "latest" to skip them',
+      'create the consumer with from: "earliest" to read them, or from: "latest" to skip them ' +
+      "(--from start or --from end for strata consume)",
     { details: { topic: used.topic, partition: used.partition } },
   );
 }
