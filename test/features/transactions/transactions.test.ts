@@ -274,6 +274,46 @@ describe("a transaction", () => {
     });
   });
 
+  it.each(["directly", "through another producer", "after its failure"])(
+    "takes along one of its producer that it awaits %s",
+    async (how) => {
+      const topic = await newTopic();
+      await using producer = log.producer({ transactionTimeoutMs: 600_000 });
+      await using other = log.producer({ transactionTimeoutMs: 600_000 });
+      const [stop, inner] = [new AbortController(), Promise.withResolvers()];
+      const nest = async () => {
+        if (how === "after its failure") {
+          stop.abort();
+          await Promise.allSettled([outer]);
+        }
+        inner.resolve(producer.transaction((tx) => tx.send({ topic, value: "half" })));
+        stop.abort();
+        await inner.promise;
+      };
+      const work = how === "through another producer" ? () => other.transaction(nest) : nest;
+      const outer = producer.transaction(work, { signal: stop.signal });
+      await Promise.all([
+        expect(outer).rejects.toMatchObject(ABORTED),
+        expect(inner.promise).rejects.toThrow("started inside another"),
+      ]);
+      await producer.transaction((tx) => tx.send({ topic, value: "next" }));
+      expect(await valuesOf(log, topic)).toEqual(["next"]);
+    },
+  );
+
+  it("that throws does not take along one that it has started without waiting", async () => {
+    const topic = await newTopic();
+    await using producer = log.producer({ transactionTimeoutMs: 600_000 });
+    let report;
+    const failing = producer.transaction(() => {
+      report = producer.transaction((tx) => tx.send({ topic, value: "report" }));
+      throw new Error("no");
+    });
+    await expect(failing).rejects.toThrow("no");
+    await report;
+    expect(await valuesOf(log, topic)).toEqual(["report"]);
+  });
+
   it("is aborted when the cluster's time passes its timeout, and an idle hour harms none", async () => {
     const topic = await newTopic();
     await using producer = log.producer({ transactionTimeoutMs: 600_000 });

@@ -127,7 +127,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    *
    * If the call rejects, the transaction is aborted, unless the code is OUTCOME_UNKNOWN. A producer
    * runs one transaction at a time, so `work` must not await another transaction of the same
-   * producer. That would wait until the timeout.
+   * producer. Both would fail at the timeout.
    *
    * @example
    * ```ts

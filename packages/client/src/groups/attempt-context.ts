@@ -9,7 +9,7 @@ export async function runAttempt<T>(
   attempt: TransactionAttempt,
   work: () => T | PromiseLike<T>,
 ): Promise<T> {
-  attempt.onCalled();
+  attempt.onCalled(context.getStore());
   try {
     return await context.run(attempt.number, work);
   } finally {

@@ -10,6 +10,15 @@ export function abortedBy(cause: CodedError): CodedError {
   );
 }
 
+/** The error of a transaction that was started by the function of one that has failed. */
+export function outerFailed(): CodedError {
+  return new CodedError(
+    "TRANSACTION_ABORTED",
+    "the transaction did not run, because it was started inside another of the same producer, " +
+      "which has failed: pass tx on instead of starting a second transaction",
+  );
+}
+
 /** The error of a transaction whose commit was requested, and neither confirmed nor refused. */
 export function commitUnknown(transactionalId: string, cause: CodedError): CodedError {
   return new CodedError(
@@ -25,7 +34,7 @@ export const TIMEOUT_HINTS = {
   waiting: "it was still waiting for earlier transactions of this producer",
   beginning: "its coordinator had not answered: check that the brokers are running",
   writing: "its writes had not been acknowledged: check that the brokers are running",
-  // A nested call looks like any that queues, short of hooks that slow every promise of the process.
+  // A nested call cannot be refused at once, because it works if the function does not await it.
   nesting:
     "its function had not returned. Other transactions of this producer wait for it, so it must " +
     "not await one: pass tx on instead",

@@ -3,9 +3,10 @@ import { onAbort, raceAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { ProducerOptions, SendGate } from "../produce/producer-options.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
-import { runAttempt } from "../groups/attempt-context.ts";
+import { attemptInContext, runAttempt } from "../groups/attempt-context.ts";
+import { TransactionAttempt } from "../groups/core/transaction-attempt.ts";
 import { closeWhenDropped } from "./dropped-sessions.ts";
-import { abortedBy, isUnanswered, timedOut, TIMEOUT_HINTS } from "./endings.ts";
+import { abortedBy, isUnanswered, outerFailed, timedOut, TIMEOUT_HINTS } from "./endings.ts";
 import { RunningTransaction, type RecordWriter } from "./running-transaction.ts";
 import type { InitTransactionsOptions, TransactionOptions } from "./transaction-options.ts";
 import { WriterSession } from "./writer-session.ts";
@@ -83,7 +84,10 @@ export class TransactionRunner {
   ): Promise<T> {
     const { signal, timeoutMs } = options;
     let isBegun = false;
+    const caller = attemptInContext();
     const running = this.#afterEarlierCalls(options, async (call) => {
+      // A function that awaits this call means both to be one, so this half must not commit alone.
+      if (TransactionAttempt.isInFailed(caller, this.#session)) throw outerFailed();
       await this.#begin(call, timeoutMs);
       this.#scope.check(signal);
       isBegun = true;

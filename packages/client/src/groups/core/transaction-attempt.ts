@@ -16,6 +16,8 @@ export class TransactionAttempt {
   readonly producer: object;
   /** Whether the transaction was aborted, or has ended with an unknown outcome. */
   hasFailed = false;
+  /** The number of the attempt whose function has started this one. */
+  #outerNumber: number | undefined;
 
   constructor(producer: object) {
     this.producer = producer;
@@ -30,8 +32,21 @@ export class TransactionAttempt {
     return [...TransactionAttempt.#active].filter((each) => each.number > number);
   }
 
+  /**
+   * Whether attempt `number`, or one that has started it, belongs to this producer and has failed
+   * while its function is still running.
+   */
+  static isInFailed(number: number | undefined, producer: object): boolean {
+    if (number === undefined) return false;
+    const attempt = TransactionAttempt.#active.values().find((each) => each.number === number);
+    if (attempt === undefined) return false;
+    if (attempt.producer === producer && attempt.hasFailed) return true;
+    return TransactionAttempt.isInFailed(attempt.#outerNumber, producer);
+  }
+
   /** The function begins. The attempt is active until `onReturned`. */
-  onCalled(): void {
+  onCalled(outerNumber?: number): void {
+    this.#outerNumber = outerNumber;
     const active = TransactionAttempt.#active;
     const [oldest] = active;
     if (oldest !== undefined && active.size >= ACTIVE_MAX) active.delete(oldest);
