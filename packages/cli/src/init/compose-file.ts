@@ -164,6 +164,7 @@ ${hasGateway ? `\n${gatewayService({ address, uid: owners.broker.uid })}` : ""}
   # line \`profiles\`, and add: depends_on: { apply: { condition: service_completed_successfully } }
   # shop:
   #   image: my-shop
+  #   stop_grace_period: 30s # log.close() lets running work finish, for longer than Docker's 10s
   #   group_add: ["${owners.secrets.gid}"] # the group of its password file
   #   volumes:
   #     - ./${FILES.caCertificate}:/cluster/${FILES.caCertificate}:ro,z

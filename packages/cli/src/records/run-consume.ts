@@ -30,8 +30,7 @@ export function parseStart(options: ConsumeCommandOptions): ReadPosition | strin
   if (start === undefined) return `--from ${from}: write ${POSITION_HELP}`;
   if (group !== undefined && start.kind !== "earliest" && start.kind !== "latest") {
     return (
-      `--from ${from}: a group starts at its committed offsets, so --from must be ` +
-      "start or end"
+      `--from ${from}: a group starts at its committed offsets, so --from must be ` + "start or end"
     );
   }
   return start;

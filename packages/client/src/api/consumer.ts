@@ -557,7 +557,12 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     owner.close();
     const handled = run?.reader.endWithin(drainMs) ?? this.#endLoopWithin(drainMs);
     // The process may be killed before its handlers have finished.
-    if (first === undefined) void scope.waitFor(scope.closed, 0).then(() => owner.commitDone());
+    if (first === undefined) {
+      void scope.waitFor(scope.closed, 0).then(() => {
+        if (this.running().some(({ count }) => count > 0)) owner.giveUpIdle(drainMs);
+        return owner.commitDone();
+      });
+    }
     // The caller of `run` gets its error. A transform commits once more after its last handler.
     const over = Promise.allSettled([run?.over]);
     const drained = handled.then(() => scope.waitFor(over, drainShareOf(leftMs())));

@@ -58,9 +58,7 @@ function graceMs({ settings, table, delivery, owner }: AbortedConsumer): number 
   const owesCommit =
     settings.commit === "manual" &&
     owner.transform === undefined &&
-    table
-      .positions()
-      .some(({ recordsEnd, start, committed }) => recordsEnd > Math.max(start, committed));
+    table.positions().some((each) => each.hasUncommittedRecords);
   const needsGroup = isProcessing || owesCommit || owner.committer?.isBusy === true;
   if (settings.group !== undefined && needsGroup) return settings.maxPollIntervalMs;
   return hasRecord ? UNFINISHED_MS : 0;

@@ -140,7 +140,7 @@ export class CurrentDelivery implements PartitionReader {
 
   /** Resolves when no loop is processing records of these partitions. */
   drain(keys: ReadonlySet<string>): Promise<void> {
-    return this.waitWhile(() => this.#isBusyWith(keys));
+    return this.waitWhile(() => keys.has(this.#busyKey() ?? ""));
   }
 
   /** Asks `isBusy` again whenever a delivery or the loop's body ends. */
@@ -192,9 +192,13 @@ export class CurrentDelivery implements PartitionReader {
     return nowMs - this.#seenMs;
   }
 
-  #isBusyWith(keys: ReadonlySet<string>): boolean {
+  isBusyWith(key: string): boolean {
+    return key === this.#busyKey();
+  }
+
+  #busyKey(): string | undefined {
     const position = this.#position;
-    return position !== undefined && !this.#isSuspended && keys.has(partitionName(position));
+    return position === undefined || this.#isSuspended ? undefined : partitionName(position);
   }
 
   /** Ends the delivery without marking it as done. */

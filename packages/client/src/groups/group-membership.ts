@@ -10,6 +10,8 @@ import { watchIdleness } from "./idle-watch.ts";
 /** The consumer's side of assignments. */
 export interface PartitionHost {
   owned(): readonly TopicPartition[];
+  /** Those that it could give up without waiting for the application. */
+  idle(): readonly TopicPartition[];
   /** Waits until their records are done, commits, and removes the partitions. */
   revoke(partitions: readonly TopicPartition[]): Promise<void>;
   /** Starts reading the partitions, if `isWanted` is still true when their offsets are known. */
@@ -36,6 +38,8 @@ export class GroupMembership {
   /** The assignment that was last applied completely. */
   #applied: Assignment | undefined;
   #isReconciling = false;
+  /** Whether the member only finishes its last work, and gives up partitions as they become idle. */
+  #isClosing = false;
   /** Why the last attempt to apply an assignment has failed. */
   assignmentError: CodedError | undefined;
 
@@ -75,6 +79,15 @@ export class GroupMembership {
     const { memberId } = this.session;
     const owned = (): readonly TopicPartition[] => host.owned();
     void watchIdleness(cluster, { groupId, memberId, settings, scope: this.#scope, owned });
+  }
+
+  /** Hands the partitions that are idle now to other members. The member gets no new ones. */
+  giveUpIdle(): void {
+    if (this.#host.idle().length === 0) return;
+    if (!this.#isClosing) this.session.announceClosing();
+    this.#isClosing = true;
+    this.#applied = undefined;
+    void this.#reconcile();
   }
 
   /** Leaves the group; takes at most about `timeoutMs`. */
@@ -122,11 +135,13 @@ export class GroupMembership {
   async #apply(target: Assignment | undefined): Promise<void> {
     if (target === undefined) return;
     const isWanted = (): boolean => this.#target === target;
-    const toRevoke = without(this.#host.owned(), target.partitions);
+    const isClosing = this.#isClosing;
+    const toRevoke = without(isClosing ? this.#host.idle() : this.#host.owned(), target.partitions);
     if (toRevoke.length > 0) await this.#host.revoke(toRevoke);
     if (!isWanted()) return;
-    this.session.acknowledge(target.revision, target.partitions);
-    const missing = without(target.partitions, this.#host.owned());
+    const owned = isClosing ? this.#host.owned() : target.partitions;
+    this.session.acknowledge(target.revision, owned);
+    const missing = without(owned, this.#host.owned());
     if (missing.length > 0) await this.#host.assign(missing, isWanted);
     if (isWanted()) this.#applied = target;
     this.#host.onApplied();

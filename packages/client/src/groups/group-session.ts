@@ -70,13 +70,15 @@ export class GroupSession {
   #isJoined = false;
   /** Why the member is not joined; undefined before the first failure, and after a welcome. */
   error: CodedError | undefined;
-  /** Whether an assignment was applied after the join on the current stream was sent. */
+  /** Whether the member has something to report that the join on the current stream lacked. */
   #owesReport = false;
   /**
    * Whether the coordinator may have the member in the group: a join was sent, and neither a leave
    * nor a removal is confirmed.
    */
   #mayBeMember = false;
+  /** Whether the coordinator is told that the member wants no partitions any more. */
+  #isClosing = false;
   #isLeaving = false;
   /** Whether a leave was sent on the current stream. */
   #hasSentLeave = false;
@@ -144,9 +146,15 @@ export class GroupSession {
     this.#revision = revision;
     this.#owned = owned;
     this.#owesReport = !this.#isJoined;
-    if (this.#isJoined) {
-      this.#write({ state: { memberEpoch: this.#epoch, revision, owned: groupByTopic(owned) } });
-    }
+    if (!this.#isJoined) return;
+    const state = { memberEpoch: this.#epoch, revision, owned: groupByTopic(owned) };
+    this.#write({ state: { ...state, closing: this.#isClosing } });
+  }
+
+  /** Asks the coordinator to revoke all partitions. One of 0.11.0 ignores that. */
+  announceClosing(): void {
+    this.#isClosing = true;
+    this.acknowledge(this.#revision, this.#owned);
   }
 
   /**
@@ -266,7 +274,7 @@ export class GroupSession {
     const { topics, topicPrefixes, instanceId, assignor } = this.#settings;
     const { sessionTimeoutMs, rebalanceTimeoutMs, maxPollIntervalMs } = this.#settings;
     this.#mayBeMember = true;
-    this.#owesReport = false;
+    this.#owesReport = this.#isClosing;
     this.#write({
       join: {
         groupId: this.#groupId,

@@ -214,6 +214,10 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       );
   }
 
+  isBusyWith(key: string): boolean {
+    return this.#partitionRuns.get(key)?.isBusy === true;
+  }
+
   drop(key: string): void {
     const partitionRun = this.#partitionRuns.get(key);
     if (partitionRun !== undefined)

@@ -81,6 +81,8 @@ export class PartitionOwner {
   #joinError: CodedError | undefined;
   #tickTimer: Timer | undefined;
   #isCommitting = false;
+  /** Whether a closing consumer hands over its idle partitions while it waits for the others. */
+  #givesUpIdle = false;
   #isLeaving = false;
   /** Whether the commit in `leave` has succeeded, or has logged its failure. */
   #isLastCommitOver = false;
@@ -170,6 +172,16 @@ export class PartitionOwner {
     await Promise.all(ahead.map((each) => this.#logFailure(this.#commitDelivered(each))));
   }
 
+  /**
+   * Hands over the partitions in which a closing consumer has no work left, now and at each tick.
+   * They would otherwise stand still for up to `drainMs`, and longer if the process is then killed.
+   */
+  giveUpIdle(drainMs: number): void {
+    // The group removes a member that keeps a revoked partition for longer, and its work is repeated.
+    this.#givesUpIdle = drainMs + LEAVE_TIMEOUT_MS < this.#settings.rebalanceTimeoutMs;
+    if (this.#givesUpIdle && !this.#isLeaving) this.#member?.giveUpIdle();
+  }
+
   /** Starts the periodic commit, unless one is running. */
   commitInBackground(): void {
     if (this.#isLeaving || this.transform !== undefined || this.#isCommitting) return;
@@ -245,6 +257,7 @@ export class PartitionOwner {
       busyMs: () => this.reader.busyMs(),
       host: {
         owned: () => this.#table.partitions(),
+        idle: () => this.#idlePartitions(),
         revoke: (partitions) => this.#revoke(partitions),
         assign: (partitions, isWanted) => this.#takeOver(partitions, isWanted),
         onApplied: () => {
@@ -302,6 +315,17 @@ export class PartitionOwner {
       const place = each.unstored && groupPlaceOf({ metadata: "", ...each.unstored });
       return typeof place === "number" ? { ...each, committed: place } : each;
     });
+  }
+
+  /** The same partition of several topics stays together, because they may share states. */
+  #idlePartitions(): readonly TopicPartition[] {
+    const isManual = this.#settings.commit === "manual" && this.transform === undefined;
+    const isBusy = (each: PartitionPosition): boolean =>
+      this.reader.isBusyWith?.(partitionName(each)) !== false ||
+      (isManual && each.hasUncommittedRecords);
+    const busy = this.#table.positions().filter(isBusy);
+    const numbers = new Set(busy.map(({ partition }) => partition));
+    return this.#table.partitions().filter(({ partition }) => !numbers.has(partition));
   }
 
   async #revoke(partitions: readonly TopicPartition[]): Promise<void> {
@@ -422,6 +446,7 @@ export class PartitionOwner {
     this.#tickTimer?.cancel();
     this.#tickTimer = this.#cluster.environment.timers.after(commitIntervalMs, () => this.#tick());
     this.commitInBackground();
+    if (this.#givesUpIdle) this.#member?.giveUpIdle();
     if (this.isClosing || this.#member === undefined) return;
     if (this.reader.busyMs() >= maxPollIntervalMs) this.#leaveAsStuck();
   }

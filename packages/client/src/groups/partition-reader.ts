@@ -7,6 +7,8 @@
 export interface PartitionReader {
   /** Starts no more records of these partitions. Resolves when the started ones have finished. */
   drain(names: ReadonlySet<string>): Promise<void>;
+  /** Whether `drain` would have to wait for this partition. */
+  isBusyWith?(name: string): boolean;
   /** After a seek: forgets the partition's records, so that none of them counts as done. */
   drop?(name: string): void;
   /**

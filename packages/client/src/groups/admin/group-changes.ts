@@ -164,7 +164,11 @@ function describe(
   groupId: string,
   signal: AbortSignal | undefined,
 ): Promise<DescribeGroupResponse> {
-  return callCoordinator(cluster, groupId, { method: "describeGroup", request: { groupId }, signal });
+  return callCoordinator(cluster, groupId, {
+    method: "describeGroup",
+    request: { groupId },
+    signal,
+  });
 }
 
 async function groupIfAny(

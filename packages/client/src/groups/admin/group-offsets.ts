@@ -62,7 +62,9 @@ export async function groupLag(
   const read = [...ungroup([...owned, ...group.fromFirst]), ...group.offsets];
   const bounds = await boundsOf(cluster, topicsOf(read), signal);
   const used = [...bounds.values()].flatMap(({ start, end }) => (end.offset > start ? end : []));
-  const partitions = [...new Map([...read, ...used].map((each) => [partitionName(each), each])).values()];
+  const partitions = [
+    ...new Map([...read, ...used].map((each) => [partitionName(each), each])).values(),
+  ];
   return partitions.toSorted(byPlace).map(({ topic, partition }) => {
     const key = partitionName({ topic, partition });
     const [offset, found] = [committed.get(key), bounds.get(key)];
@@ -114,10 +116,7 @@ export async function planReset(
       earliest: earliest[index]?.offset ?? 0,
       latest: rule === "latest" ? stableOffsetAt(end) : end.offset,
     };
-    const target = resetTarget(
-      { ...each, ...range, place, atTime: atTime[index]?.offset },
-      rule,
-    );
+    const target = resetTarget({ ...each, ...range, place, atTime: atTime[index]?.offset }, rule);
     if (target === undefined) {
       if (request.topics === undefined) return [];
       const message = `${partitionName(each)} has no committed offset to shift from`;
@@ -248,7 +247,9 @@ function hiddenTopicsText({ groupId }: DescribeGroupResponse): string {
 }
 
 /** By the name of their partition. */
-export function committedOffsets(group: DescribeGroupResponse | undefined): ReadonlyMap<string, number> {
+export function committedOffsets(
+  group: DescribeGroupResponse | undefined,
+): ReadonlyMap<string, number> {
   return new Map(group?.offsets.map((each) => [partitionName(each), each.offset]));
 }
 

@@ -25,7 +25,9 @@ describe("the offset that a reset sets", () => {
   });
 
   test("by shift counts from the first record where the group would begin there", () => {
-    expect(resetTarget({ ...partition, place: "first", atTime: undefined }, { shift: 1 })).toBe(101);
+    expect(resetTarget({ ...partition, place: "first", atTime: undefined }, { shift: 1 })).toBe(
+      101,
+    );
   });
 
   test("by shift needs something to shift from", () => {

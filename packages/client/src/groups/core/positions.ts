@@ -46,6 +46,11 @@ export class PartitionPosition implements TopicPartition {
     return from >= 0 && this.#recordsEnd <= from && from < this.#passed;
   }
 
+  /** Whether the application has got records that are not committed. */
+  get hasUncommittedRecords(): boolean {
+    return this.#recordsEnd > Math.max(this.start, this.#committed);
+  }
+
   /** Every record before it is done, so that it may be committed. */
   get passed(): number {
     return this.#passed;

@@ -40,7 +40,7 @@ export function rebalance(draft: Draft, groupId: GroupId, change: RebalanceCause
   draft.add({ type: "group-changed", groupId, epoch, topics });
   const assignor = preferredAssignor(group);
   if (assignor !== group.assignor) draft.add({ type: "assignor-changed", groupId, assignor });
-  retarget(draft, groupId, { epoch, view: change.topics });
+  retarget(draft, groupId, epoch, change);
   reconcile(draft, groupId, change);
 }
 
@@ -76,14 +76,10 @@ export function memberAssigned(groupId: GroupId, member: Member) {
 }
 
 /** Computes the targets of a group and records those that changed. */
-function retarget(
-  draft: Draft,
-  groupId: GroupId,
-  { epoch, view }: { readonly epoch: number; readonly view: TopicsView },
-): void {
+function retarget(draft: Draft, groupId: GroupId, epoch: number, context: GroupContext): void {
   const group = draft.group(groupId);
   const topics = [...group.topics.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const members = assignorMembers(group, view);
+  const members = assignorMembers(group, context);
   const targets = assign(group.assignor, { members, topics });
   const changed = members.flatMap(({ memberId, previous }) => {
     const partitions = targets.get(memberId) ?? new Set<PartitionKey>();
@@ -93,7 +89,8 @@ function retarget(
   draft.add({ type: "target-assigned", groupId, epoch, targets: changed });
 }
 
-function assignorMembers(group: Group, view: TopicsView): readonly AssignorMember[] {
+function assignorMembers(group: Group, context: GroupContext): readonly AssignorMember[] {
+  const { topics: view, isClosing } = context;
   const all = [...group.topics.values()];
   // Most members have the same subscription, which is matched against the topics only once.
   const matched = new Map<string, ReadonlySet<TopicId>>();
@@ -105,7 +102,8 @@ function assignorMembers(group: Group, view: TopicsView): readonly AssignorMembe
         new Set(all.filter(({ name }) => wantsTopic(member, name, view)).map((one) => one.topicId)),
     );
     const previous = group.targets.get(member.memberId) ?? new Set<PartitionKey>();
-    return { memberId: member.memberId, topics, previous };
+    const isOut = isClosing?.(group.groupId, member.memberId) === true;
+    return { memberId: member.memberId, topics: isOut ? new Set<TopicId>() : topics, previous };
   });
 }
 

@@ -149,6 +149,12 @@ export interface GroupState {
    * adds.
    */
   readonly revision: number;
+  /**
+   * The member is finishing its last work, and will then leave. The coordinator revokes all its
+   * partitions and assigns it no others, so that it can give up the idle ones at once. The rebalance
+   * timeout applies to the rest. Repeat it on a new stream. Default false.
+   */
+  readonly closing: boolean;
 }
 
 /** Extends the member's session. */
@@ -422,6 +428,11 @@ export interface DescribeGroupResponse {
    * their topics.
    */
   readonly hasHiddenTopics: boolean;
+  /**
+   * Partitions without an offset that the group will read from their first record, as `from_first`
+   * of PartitionOffset says. Only topics in `offsets` are listed.
+   */
+  readonly fromFirst: readonly TopicPartitions[];
 }
 
 /** One member. */

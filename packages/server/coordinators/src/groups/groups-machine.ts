@@ -46,13 +46,13 @@ export interface LeaderContext {
 export function groupsMachine(
   name: string,
   topics: TopicsView,
-  canTell: NonNullable<GroupContext["canTell"]> = () => true,
+  members: Pick<GroupContext, "canTell" | "isClosing">,
 ): GroupsDefinition {
   return {
     name,
     initialState: emptyGroups,
     handle: (state, command, { nowMs }) =>
-      handleGroupCommand(state, command, { nowMs, topics, canTell }),
+      handleGroupCommand(state, command, { nowMs, topics, ...members }),
     replay: replayGroups,
     ...groupsFormat,
   };

@@ -146,9 +146,10 @@ export class GroupsPartition implements CoordinatorReplica {
     const { partition, context, settings } = opening;
     const { view } = context;
     const streaming = new StreamingMembers();
-    const canTell = (groupId: GroupId, memberId: MemberId): boolean =>
-      streaming.has(memberKey(groupId, memberId));
-    const definition = groupsMachine(`coordinator ${partition}`, topicsView(view), canTell);
+    const definition = groupsMachine(`coordinator ${partition}`, topicsView(view), {
+      canTell: (groupId, memberId) => streaming.has(memberKey(groupId, memberId)),
+      isClosing: (groupId, memberId) => streaming.isClosing(memberKey(groupId, memberId)),
+    });
     const machine = await opening.openMachine(definition);
     const ask: AskCoordinator = (producerId, joiner) =>
       context.transactions.ask(opening.group, producerId, joiner);

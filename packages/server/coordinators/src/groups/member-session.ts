@@ -213,6 +213,7 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     const { memberEpoch, revision } = message;
     const group = replica.machine.state.groups.get(groupId);
     const owned = keysByName(message.owned, group, replica.topics);
+    if (message.isClosing === true) replica.streaming.markClosing(memberKey(groupId, memberId));
     const command = { type: "report", groupId, memberId, memberEpoch, revision, owned } as const;
     replica.commands.submit(command).catch((error: unknown) => this.#fail(membership, error));
   }

@@ -9,6 +9,8 @@ export class StreamingMembers {
   readonly #joined = new Set<MemberKey>();
   /** Joins in flight, which count apart: the member's earlier removal may be applied meanwhile. */
   readonly #joinCounts = new Map<MemberKey, number>();
+  /** Those that have said that they will leave. They say it again to a new leader. */
+  readonly #closing = new Set<MemberKey>();
 
   has(key: MemberKey): boolean {
     return this.#joined.has(key) || this.#joinCounts.has(key);
@@ -27,11 +29,21 @@ export class StreamingMembers {
     }
   }
 
+  isClosing(key: MemberKey): boolean {
+    return this.#closing.has(key);
+  }
+
+  markClosing(key: MemberKey): void {
+    this.#closing.add(key);
+  }
+
   forget(key: MemberKey): void {
     this.#joined.delete(key);
+    this.#closing.delete(key);
   }
 
   clear(): void {
     this.#joined.clear();
+    this.#closing.clear();
   }
 }

@@ -47,6 +47,8 @@ export type MemberMessage =
       readonly memberEpoch: number;
       readonly revision: number;
       readonly owned: readonly NamedPartitions[];
+      /** The member will leave after its last work, and should get no partitions any more. */
+      readonly isClosing?: boolean;
     }
   /** `busyMs`: how long the member has worked on its oldest record. */
   | { readonly type: "ping"; readonly busyMs: number }

@@ -1,6 +1,11 @@
 import { CodedError, type GroupPlace, lagWithin, nextOffsetAt, present } from "@stratalog/base";
 import { deadLetterTopicOf, type TopicPartition } from "@stratalog/client";
-import { groupPlaces, type ResetRule, redriveGroupOf, resetTarget } from "@stratalog/client/internal";
+import {
+  groupPlaces,
+  type ResetRule,
+  redriveGroupOf,
+  resetTarget,
+} from "@stratalog/client/internal";
 import type { DescribeGroupResponse, GroupMember, GroupSummary } from "@stratalog/protocol";
 import { browserClock } from "../browser/browser-time.ts";
 import { partitionLabel } from "../core/cluster-overview.ts";

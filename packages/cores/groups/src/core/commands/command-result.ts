@@ -12,6 +12,8 @@ export interface GroupContext {
    * until it asks, because it must not be made to give up what it never heard of. Default: all.
    */
   readonly canTell?: (groupId: GroupId, memberId: MemberId) => boolean;
+  /** Whether the member will leave after its last work, so that its target is empty. Default: none. */
+  readonly isClosing?: (groupId: GroupId, memberId: MemberId) => boolean;
 }
 
 /** The result of a command: records of groups, or a refusal. */

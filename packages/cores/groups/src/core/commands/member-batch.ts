@@ -106,13 +106,14 @@ export function handleMemberCommand(
 function begin(
   draft: Draft,
   command: MemberCommand,
-  { nowMs }: GroupContext,
+  context: GroupContext,
 ): CommandStep<MemberResponse> | Refusal {
+  const { nowMs } = context;
   switch (command.type) {
     case "join":
       return beginJoin(draft, command, nowMs);
     case "report":
-      return beginReport(draft, command);
+      return beginReport(draft, command, context);
     case "poll":
       return beginPoll(draft, command, nowMs);
     case "leave":

@@ -4,6 +4,7 @@ import type { Member } from "../group.ts";
 import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
 import { memberAssigned } from "../rebalance.ts";
+import type { GroupContext } from "./command-result.ts";
 import { findMember, refuseEpoch, refuseFenced } from "./find-member.ts";
 import { type CommandStep, plainStep } from "./command-step.ts";
 
@@ -25,13 +26,20 @@ export interface Report {
  * sent before the member received that assignment: a partition that the report lacks may be one
  * that the member is about to start.
  */
-export function beginReport(draft: Draft, command: Report): CommandStep<Done> | Refusal {
+export function beginReport(
+  draft: Draft,
+  command: Report,
+  { isClosing }: GroupContext,
+): CommandStep<Done> | Refusal {
   const { groupId, memberId } = command;
   const found = findMember(draft.state, groupId, memberId);
   if ("code" in found) return found;
   const wrong = refuseReport(found.member, command);
   if (wrong !== undefined) return wrong;
-  return plainStep(acknowledge(draft, found.member, command) ? "reconcile" : "nothing");
+  const hasFreed = acknowledge(draft, found.member, command);
+  const hasTarget = found.group.targets.get(memberId)?.size !== 0;
+  if (hasTarget && isClosing?.(groupId, memberId) === true) return plainStep("rebalance");
+  return plainStep(hasFreed ? "reconcile" : "nothing");
 }
 
 /** Refuses a report with an epoch, an assignment or partitions that the member was never given. */

@@ -43,6 +43,7 @@ export function memberMessage(wire: GroupSessionRequest, clientAddress: string):
       memberEpoch: epoch(state.memberEpoch, "member_epoch"),
       revision: epoch(state.revision, "revision"),
       owned: partitionsFromWire(state.owned),
+      ...(state.closing && { isClosing: true }),
     };
   }
   if (commit !== undefined) {

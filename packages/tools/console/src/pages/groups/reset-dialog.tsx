@@ -78,7 +78,9 @@ export function ResetDialog({ progress }: { progress: GroupProgress }) {
   const [scope, setScope] = useState("");
   // A relative time such as -15m must not move at each poll.
   const rule = useMemo(() => ruleOf(kind, text.trim()), [kind, text]);
-  const chosen = partitions.filter((each) => ["", each.topic, partitionLabel(each)].includes(scope));
+  const chosen = partitions.filter((each) =>
+    ["", each.topic, partitionLabel(each)].includes(scope),
+  );
   const loaded = useLoaded(
     async () => (rule === undefined ? [] : planGroupReset(chosen, rule)),
     [
