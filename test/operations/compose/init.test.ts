@@ -162,6 +162,12 @@ describe("a new deployment", () => {
     expect(new Set(options)).toEqual(new Set(["ro,z"]));
   });
 
+  it("gives its example of an application the time that close needs", async () => {
+    await init();
+    const uncommented = text("compose.yaml").replaceAll(/^ {2}# (?=shop:| )/gm, "  ");
+    expect(parse(uncommented).services.shop).toMatchObject({ stop_grace_period: "30s" });
+  });
+
   it("protects its topic, in a file that names its profile", async () => {
     await init("--name 2027");
     expect(parse(text("stratalog.yaml"))).toMatchObject({

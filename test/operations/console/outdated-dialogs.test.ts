@@ -104,6 +104,27 @@ describe.skipIf(!canUseBrowser())("a dialog of the console", () => {
       expect((await committed("followed"))[0]).toBe(95n);
     });
 
+    it("counts a partition that was added while the group was stopped", async () => {
+      const topic = "widened";
+      await log.admin().createTopic({ name: topic, partitions: 1 });
+      await log.producer().send({ topic, value: "read" });
+      const consumer = log.consumer({ group: topic, topics: [topic] });
+      for await (const _ of consumer) break;
+      await consumer.commit();
+      await consumer.close();
+      await log.admin().addPartitions(topic, 2);
+      const records = Array(20).fill({ partition: 1, value: "x" });
+      await log.producer().sendBatch({ topic, records });
+      await using tab = await open(`groups/${topic}`);
+      await tab.sees(/Lag\s+20\s+records behind/);
+      await tab.press("Reset offsets");
+      await tab.press("End");
+      await tab.sees("skip 20 records");
+      await tab.press("Store these offsets");
+      await tab.sees("Stored 2 offsets");
+      expect(await committed(topic)).toEqual([1n, 20n]);
+    });
+
     it("is refused if a commit overtakes the reset, and then shows the new plan", async () => {
       await using tab = await planShift("overtaken");
       await overtake(tab, "commitOffsets", () => commit("overtaken", 100n));
