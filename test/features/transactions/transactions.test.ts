@@ -304,7 +304,7 @@ describe("a transaction", () => {
   it("that throws does not take along one that it has started without waiting", async () => {
     const topic = await newTopic();
     await using producer = log.producer({ transactionTimeoutMs: 600_000 });
-    let report;
+    let report: Promise<unknown> | undefined;
     const failing = producer.transaction(() => {
       report = producer.transaction((tx) => tx.send({ topic, value: "report" }));
       throw new Error("no");

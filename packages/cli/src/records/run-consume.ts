@@ -89,7 +89,7 @@ function waitText(topic: string, start: ReadPosition): string {
   return `Waiting for new records of ${topic}; --from start prints the existing ones.`;
 }
 
-/** Without a start, the SDK refuses to replay records that the group may have skipped on purpose. */
+/** Without a start, the SDK refuses to replay records that the group may have chosen to skip. */
 function inGroup(group: string, topic: string, start: ReadPosition | undefined): ConsumerOptions {
   if (start === undefined) return { group, topics: [topic] };
   return { group, topics: [topic], from: start.kind === "earliest" ? "earliest" : "latest" };

@@ -421,7 +421,7 @@ export interface PartitionReset {
   readonly topic: string;
   /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /** Where the group would have gone on. It is undefined if its next consumer would have decided. */
+  /** Where the group would have gone on. It is undefined if that was up to its consumers. */
   readonly from: bigint | undefined;
   /** The new offset. It is always within the partition's range. */
   readonly to: bigint;

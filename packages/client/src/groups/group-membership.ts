@@ -38,7 +38,7 @@ export class GroupMembership {
   /** The assignment that was last applied completely. */
   #applied: Assignment | undefined;
   #isReconciling = false;
-  /** Whether the member only finishes its last work, and gives up partitions as they become idle. */
+  /** Whether the member is finishing its last work, and gives up partitions as they become idle. */
   #isClosing = false;
   /** Why the last attempt to apply an assignment has failed. */
   assignmentError: CodedError | undefined;

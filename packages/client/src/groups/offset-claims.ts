@@ -82,8 +82,8 @@ export class OffsetClaims {
   }
 
   /**
-   * Commits the offsets at which the group began, outside of the transaction. If that aborts and the
-   * process restarts, the group would otherwise not notice that its first records were deleted.
+   * Commits the offsets at which the group began, outside of the transaction. If that aborts and
+   * the process restarts, the group would otherwise not notice that those records were deleted.
    */
   async #commitStarts(signal: AbortSignal): Promise<void> {
     const { table, committer } = this.#deps;

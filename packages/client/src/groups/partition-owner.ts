@@ -177,7 +177,7 @@ export class PartitionOwner {
    * They would otherwise stand still for up to `drainMs`, and longer if the process is then killed.
    */
   giveUpIdle(drainMs: number): void {
-    // The group removes a member that keeps a revoked partition for longer, and its work is repeated.
+    // The group removes a member that keeps a revoked partition for longer, which repeats its work.
     this.#givesUpIdle = drainMs + LEAVE_TIMEOUT_MS < this.#settings.rebalanceTimeoutMs;
     if (this.#givesUpIdle && !this.#isLeaving) this.#member?.giveUpIdle();
   }
@@ -306,7 +306,7 @@ export class PartitionOwner {
     try {
       await this.committer?.commit(offsets, this.#scope.signal);
     } catch (thrown) {
-      // After an outage the assignment is applied again. Any other refusal is followed by a new one.
+      // After an outage the assignment is applied again. A new one follows any other refusal.
       if (isOutage(thrown) || this.#scope.isClosed) throw thrown;
       this.#warnOfFailedCommit(CodedError.from(thrown).message);
       return starts;

@@ -4,7 +4,7 @@
  */
 export const FIRST_RECORD_METADATA = "new group: start at the first record";
 
-/** Where a consumer group goes on in a partition: at an offset, or at the first remaining record. */
+/** Where a group goes on in a partition: at an offset, or at the first remaining record. */
 export type GroupPlace = number | "first";
 
 /** What a group's coordinator says about one partition. */

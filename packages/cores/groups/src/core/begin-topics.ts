@@ -16,7 +16,7 @@ export interface BeginningCause {
 /**
  * Records how many partitions each topic has when the group begins to read it. Partitions added
  * later are read from their first record. A topic is recorded with 0, so that this holds for all of
- * its partitions, if members subscribed to it before it existed, or if a joining member asks for it.
+ * its partitions, if members subscribed to it before it existed, or if a joining member asks.
  *
  * A member cannot store that itself: it may crash first, or another one may get the partitions. The
  * next owner could then not tell the topic from one whose records the group has skipped on purpose.

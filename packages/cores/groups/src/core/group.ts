@@ -110,7 +110,7 @@ export interface Group {
   /**
    * Topics that the group has begun to read, with their number of partitions at that time.
    * Partitions from that number on are read from their first record if they have no offset, so 0
-   * says that of the whole topic. Stays when the members leave; removed with the topic or its offsets.
+   * covers the whole topic. Stays when the members leave; removed with the topic or its offsets.
    */
   readonly begun: ReadonlyMap<TopicId, number>;
   /** A map that is cheap to copy, because one rebalance changes many members with a record each. */
@@ -159,7 +159,7 @@ export function isLaterPartition(group: Group, topicId: TopicId, partition: numb
 /** The offset that Kafka's clients commit to reset a group to the first record. */
 const EARLIEST_MARK = -2;
 
-/** Whether a partition has no offset, and is read from its first record whatever a member asks for. */
+/** Whether a partition has no offset, and is read from its first record by any member. */
 export function isReadFromFirst(group: Group, topicId: TopicId, partition: number): boolean {
   const offset = group.offsets.get(toPartitionKey(topicId, partition))?.offset ?? -1;
   return offset === EARLIEST_MARK || (offset < 0 && isLaterPartition(group, topicId, partition));

@@ -12,7 +12,7 @@ export interface GroupContext {
    * until it asks, because it must not be made to give up what it never heard of. Default: all.
    */
   readonly canTell?: (groupId: GroupId, memberId: MemberId) => boolean;
-  /** Whether the member will leave after its last work, so that its target is empty. Default: none. */
+  /** Whether the member will leave after its last work, and gets no partitions. Default: none. */
   readonly isClosing?: (groupId: GroupId, memberId: MemberId) => boolean;
 }
 
