@@ -44,7 +44,7 @@ export async function sendEvents(
     const error = CodedError.from(thrown);
     if (error.details["subcode"] === "cursor-malformed") {
       response.writeHead(400, { "Content-Type": "text/plain" }).write(error.message);
-    } else if (!signal.aborted && error.code !== "CLOSED") {
+    } else if (!signal.aborted) {
       // The status stays 200, because a browser never reconnects after any other.
       console.error(error);
     }

@@ -214,7 +214,7 @@ describe("follow and replay", () => {
     expect((await late.next()).value).toMatchObject({ kind: "deleted", key: "other" });
     const waiting = late.next();
     stop.abort();
-    expect((await waiting).done).toBe(true);
+    await expect(waiting).rejects.toMatchObject({ code: "ABORTED" });
   });
 
   it("replay finds keys by the index, in the order of their partition", async () => {

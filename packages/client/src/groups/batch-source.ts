@@ -6,6 +6,7 @@ import type { UnpackBudget } from "../fetch/core/unpack-budget.ts";
 import type { Feed } from "../fetch/feed.ts";
 import type { FeedBatch } from "../fetch/feed-batch.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
+import { endLoop } from "../runtime/loop-end.ts";
 import { EventLoopYielder } from "./event-loop-yielder.ts";
 import type { PartitionOwner } from "./partition-owner.ts";
 import type { PartitionTable } from "./partition-table.ts";
@@ -95,9 +96,10 @@ export class BatchSource<Key, Value> {
         else taken.batch.release();
       }
     } catch (error) {
-      if (reading.isClosed) return undefined;
-      if (signal?.aborted !== true) this.failure = error;
-      throw this.#queue.fetcher.withHold(error);
+      const { isClosed } = reading;
+      if (!isClosed && signal?.aborted !== true) this.failure = error;
+      endLoop(this.#queue.fetcher.withHold(error), { isEndless: true, isClosed, signal });
+      return undefined;
     }
   }
 

@@ -14,6 +14,7 @@ import { awaitClose, type RunningCode } from "../connection/await-close.ts";
 import { closeChecked, timeAfterDrain } from "../connection/shutdown.ts";
 import { type FunctionMark, markOfCaller, watchLoop } from "../runtime/function-marks.ts";
 import { interruptible } from "../runtime/interruptible.ts";
+import { endLoop } from "../runtime/loop-end.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import {
   ADD_BATCH_OPTIONS,
@@ -304,8 +305,7 @@ export class Queue<
     const { signal } = taken;
     this.#scope.check(signal);
     const fetcherOptions = await this.#fetcherOptions(taken).catch((error: unknown) => {
-      // A close ends the loop, also while it waits for its queue.
-      if (!this.#isDraining || CodedError.from(error).code !== "CLOSED") throw error;
+      endLoop(error, { isEndless: true, isClosed: this.#isDraining, signal });
     });
     if (fetcherOptions === undefined || this.#isDraining || left.aborted) return;
     const loop = new JobLoop(fetcherOptions, { timeoutMs: taken.timeoutMs, mark: mark() });

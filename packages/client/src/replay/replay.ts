@@ -15,7 +15,7 @@ import { interruptible } from "../runtime/interruptible.ts";
 import type { ReplayOptions } from "./replay-options.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
 import { extentWithin, hasTimeIn, type TopicBatch } from "./topic-batch.ts";
-import { isInterruption, TopicReader } from "./topic-reader.ts";
+import { TopicReader } from "./topic-reader.ts";
 
 /**
  * Reads the existing records of a topic, and then ends or, with `follow`, waits for new ones.
@@ -129,7 +129,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
         });
       }
     } catch (error) {
-      if (!left.aborted || !isInterruption(error)) throw error;
+      this.#reader.endLoop(error, { isEndless: this.#follows, wasLeft: left.aborted });
     } finally {
       this.#reader.scope.close();
     }
@@ -144,6 +144,13 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
       isDone = true;
       this.#reader.scope.close();
       return { done: true, value: undefined };
+    };
+    const end = (error: unknown): IteratorResult<ConsumedRecord<Key, Value, Null>> => {
+      // `return` may have been called during a wait, as a Node stream does when it is destroyed.
+      const wasLeft = isDone;
+      const last = finish();
+      this.#reader.endLoop(error, { isEndless: this.#follows, wasLeft });
+      return last;
     };
     const read = (): ConsumedRecord<Key, Value, Null> | undefined => {
       while (current !== undefined) {
@@ -173,15 +180,9 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
           const value = read();
           if (value !== undefined) return Promise.resolve({ done: false, value });
         } catch (error) {
-          finish();
-          return Promise.reject(error);
+          return Promise.try(end, error);
         }
-        return nextBatch().catch((error: unknown) => {
-          // `return` was called during the wait, as a Node stream does when it is destroyed.
-          if (isDone) return finish();
-          finish();
-          throw error;
-        });
+        return nextBatch().catch(end);
       },
       return: () => Promise.resolve(finish()),
     };

@@ -9,6 +9,7 @@ import { BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
 import { ANY_SIZE, type BatchSize } from "../fetch/core/batch-size.ts";
 import type { Feed } from "../fetch/feed.ts";
 import { isHeldUp, withHold } from "../fetch/held-up-feeds.ts";
+import { endLoop, isInterruption } from "../runtime/loop-end.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { canUseIndex, replayByIndex } from "./indexed-replay.ts";
 import { IndexedBatches, type TopicBatch } from "./topic-batch.ts";
@@ -119,6 +120,13 @@ export class TopicReader<Key, Value> {
     const { signal } = this.#options;
     if (signal?.aborted === true) throw withHold(abortedError(signal), this.feeds.values());
     this.scope.check();
+  }
+
+  /** Returns if an error ends the owner's loop in silence, and throws otherwise. */
+  endLoop(error: unknown, loop: { readonly isEndless: boolean; readonly wasLeft: boolean }): void {
+    if (loop.wasLeft) return;
+    const { signal } = this.#options;
+    endLoop(error, { isEndless: loop.isEndless, isClosed: this.#owner.scope.isClosed, signal });
   }
 
   /** The next batch if it has arrived. Otherwise call `nextStored` or `nextLive`. */
@@ -392,9 +400,4 @@ export class TopicReader<Key, Value> {
       { details: { topic }, cause },
     );
   }
-}
-
-/** Whether an error says only that a signal has aborted or that a scope has closed. */
-export function isInterruption(error: unknown): boolean {
-  return CodedError.is(error) && (error.code === "ABORTED" || error.code === "CLOSED");
 }

@@ -274,8 +274,8 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
 
   /**
    * Yields the stored events, then `{ kind: "caughtUp" }`, and then new events as they arrive. The
-   * events of each entity are in order. It ends when you leave the loop, the signal aborts, or this
-   * object closes.
+   * events of each entity are in order. The loop ends when this object or its client closes, and
+   * throws ABORTED when the signal aborts.
    */
   follow(options: Stream.FollowOptions = {}): Stream.Following<Event> {
     const taken = takeOptions(FOLLOW_OPTIONS, options);

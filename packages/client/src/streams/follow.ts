@@ -7,7 +7,7 @@ import type { Deserializer } from "../core/serdes/serde.ts";
 import type { CursorOffsets } from "../replay/core/topic-cursor.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { KeyFollower } from "../replay/key-follower.ts";
-import { isInterruption, TopicReader } from "../replay/topic-reader.ts";
+import { TopicReader } from "../replay/topic-reader.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import { interruptible } from "../runtime/interruptible.ts";
 import type { Scope } from "../runtime/scope.ts";
@@ -20,6 +20,13 @@ interface Source<Event> {
   readonly topic: string;
   readonly serdes: { readonly key: Deserializer<string>; readonly value: Deserializer<Event> };
   readonly parent: Scope;
+}
+
+/** The caller's loop. */
+interface Loop<Event> {
+  readonly accepts: (record: EventRecord<Event>) => boolean;
+  /** Aborts when the caller leaves the loop. */
+  readonly left: AbortSignal;
 }
 
 /** The stored events, the word that they are over, and then the new events. */
@@ -39,7 +46,7 @@ export function follow<Event>(
   };
   const items = interruptible((left) => {
     onAbort(left, () => reader.scope.close());
-    return itemsOf(reader, shared ?? reader, filterOf(options));
+    return itemsOf(reader, shared ?? reader, { accepts: filterOf(options), left });
   });
   return Object.defineProperties(items, {
     cursor: { get: cursor },
@@ -50,7 +57,7 @@ export function follow<Event>(
 async function* itemsOf<Event>(
   reader: TopicReader<string, Event>,
   live: Pick<KeyFollower<string, Event>, "nextLive">,
-  accepts: (record: EventRecord<Event>) => boolean,
+  { accepts, left }: Loop<Event>,
 ): AsyncGenerator<FollowItem<Event>, void, void> {
   const { scope } = reader;
   try {
@@ -64,7 +71,7 @@ async function* itemsOf<Event>(
         continue;
       }
       for (let record; (record = batch.reader.next()) !== undefined;) {
-        if (scope.isClosed) return;
+        if (scope.isClosed) reader.check();
         if (!accepts(record)) continue;
         const decoded = itemOf(record);
         const item = decoded instanceof Promise ? await scope.race(decoded) : decoded;
@@ -74,7 +81,7 @@ async function* itemsOf<Event>(
       }
     }
   } catch (error) {
-    if (!isInterruption(error)) throw error;
+    reader.endLoop(error, { isEndless: true, wasLeft: left.aborted });
   } finally {
     scope.close();
   }

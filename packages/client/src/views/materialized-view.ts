@@ -9,7 +9,7 @@ import { onAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { checkGoals } from "../replay/newest-topic.ts";
 import type { ReplayEnd } from "../replay/replay-options.ts";
-import { isInterruption } from "../replay/topic-reader.ts";
+import { isInterruption } from "../runtime/loop-end.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { SharedRuns } from "../runtime/shared-runs.ts";
 import {

@@ -120,7 +120,7 @@ export class CursorReader {
       this.#position = items;
       await this.#read(recordsIn(items), watched);
     }
-    // `follow` ends without an error when its client closes.
+    // A loop that follows ends without an error when its client closes.
     if (isTaking && !exchange.signal.aborted)
       throw new CodedError("CLOSED", "the client is closed");
     return isTaking;
