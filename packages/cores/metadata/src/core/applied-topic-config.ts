@@ -107,7 +107,8 @@ export const TOPIC_CONFIG = {
   "delete.retention.ms": {
     kind: "number",
     type: "long",
-    default: 86_400_000,
+    // Kafka's default is a day. A reader stops at a missed tombstone, and must outlast a holiday.
+    default: 30 * 86_400_000,
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
     meaning: "How long a tombstone is kept after its first compaction, in milliseconds.",

@@ -49,11 +49,11 @@ describe("topic configuration", () => {
     expect(config.compaction !== undefined).toBe(compacts);
   });
 
-  it("compacts by Kafka's defaults", () => {
+  it("compacts by Kafka's defaults, but keeps tombstones for 30 days", () => {
     expect(resolveTopicConfig({ "cleanup.policy": "compact" }).compaction).toEqual({
       minLagMs: 0,
       maxLagMs: Number.MAX_SAFE_INTEGER,
-      deleteRetentionMs: 86_400_000,
+      deleteRetentionMs: 30 * 86_400_000,
       minDirtyRatio: 0.5,
     });
   });

@@ -18,6 +18,12 @@ it("keeps inherited values that have an effect, and no limit as no limit", () =>
   expect(kept("default", { ...effective, ...idle })).toEqual({ config: effective, named: [] });
 });
 
+it("keeps tombstones for a day only if somebody has chosen that", () => {
+  const day = { "delete.retention.ms": "86400000" };
+  const configs = ["default", "broker", "topic"].map((origin) => kept(origin, day).config);
+  expect(configs).toEqual([{}, day, day]);
+});
+
 it("names what it leaves out, and what acts otherwise", () => {
   const otherwise = { "compression.type": "lz4", "max.message.bytes": "50000000" };
   const left = {
