@@ -128,6 +128,15 @@ describe.each(Object.entries(FORMS))("a %s log of five years", (topic, config) =
     expect((await sentBytes()) - before).toBeLessThan(2 * returnedBytes);
   });
 
+  it("sends little more for the last months, although early records have later times", async () => {
+    const range = { topic, from: dayAt(DAYS - 150) };
+    const before = await sentBytes();
+    const records = await readAll(log.replay(range));
+    const returnedBytes = records.reduce((sum, { valueBytes }) => sum + valueBytes.length, 0);
+    expect(placesOf(records)).toEqual(placesOf(within(range)));
+    expect((await sentBytes()) - before).toBeLessThan(3 * returnedBytes);
+  });
+
   it("gives what a filter over the whole log does", async () => {
     const ranges = fc.record({
       day: fc.integer({ min: -10, max: DAYS + 10 }),

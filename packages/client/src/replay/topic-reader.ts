@@ -278,7 +278,6 @@ export class TopicReader<Key, Value> {
     this.#fetchScope?.close();
     this.feeds.clear();
     this.#ends.clear();
-    const { fromMs = -1, toMs = Infinity } = this.times ?? {};
     this.#fetchScope = new Scope("replay", this.#cluster.environment.timers, this.scope);
     const queue: BatchQueue<Key, Value> = new BatchQueue({
       cluster: this.#cluster,
@@ -287,8 +286,11 @@ export class TopicReader<Key, Value> {
       order: this.#options.orderBy === "time" ? "time" : "arrival",
       serdes: { key, value },
       isUncommitted: uncommitted,
-      // Without an end in time, nearly all that follows the start is wanted.
-      times: toMs < Infinity ? { fromMs: Math.max(fromMs, -1), toMs } : undefined,
+      // One early record that is dated in the future moves a start by time back to that record.
+      times: this.times && {
+        fromMs: Math.max(this.times.fromMs, -1),
+        toMs: Math.min(this.times.toMs, Number.MAX_SAFE_INTEGER),
+      },
       endOf: ({ partition }) => this.#endOf(partition),
       onData: (feed) => {
         this.#hasNews = true;
