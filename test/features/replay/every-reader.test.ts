@@ -1,12 +1,12 @@
-// What every kind of reader must do: give Buffers, survive a handler that transfers its value, and
-// read a well compressed backlog within its memory and without neglecting a quiet partition. The
-// broker is a process of its own, so that this one's memory is the client's.
+// What every kind of reader must do: give Buffers, end as the others do, survive a handler that
+// transfers its value, and read a well compressed backlog within its memory and without neglecting
+// a quiet partition. The broker is a process of its own, so that this one's memory is the client's.
 import { setTimeout as delay } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { silentLogger } from "@stratalog/base";
 import { DEADLINES } from "@stratalog/base/testing";
-import { bytes, connect, string } from "@stratalog/client";
+import { bytes, connect, MemorySnapshotStore, string } from "@stratalog/client";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { MemoryDatabase } from "../../kit/loads/memory-database.ts";
@@ -22,25 +22,36 @@ let log;
 let warnings: string[];
 let group: string;
 let groupCount = 0;
+/** The options that a test adds to whichever reader it starts. */
+let given: { signal?: AbortSignal; replay?: object; view?: object; projection?: object };
+/** The reader that was opened last. */
+let opened;
 
 beforeAll(async () => {
-  cluster = await ProcessCluster.start({ brokers: 1 });
+  cluster = await ProcessCluster.start({ brokers: 1, settings: { "log.cleaner.backoff.ms": 100 } });
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 beforeEach(() => {
   warnings = [];
   group = `reader-${++groupCount}`;
+  given = {};
+  log = newClient();
+});
+afterEach(() => log.close({ timeoutMs: 1_000 }).catch(() => {}));
+
+function newClient() {
   // The client also logs any wait of two seconds, which depends on the machine's load.
   const warn = (_fields, text) => {
     if (!text.startsWith("waiting: ")) warnings.push(text);
   };
-  log = connect({ brokers: cluster.addresses, logger: { ...silentLogger, warn, error: warn } });
-});
-afterEach(() => log.close({ timeoutMs: 1_000 }).catch(() => {}));
+  return connect({ brokers: cluster.addresses, logger: { ...silentLogger, warn, error: warn } });
+}
 
+const common = () => ({ bufferBytes, signal: given.signal });
 const consumer = (topic, more = {}) =>
-  log.consumer({ group, topics: [topic], from: "earliest", bufferBytes, ...more });
-const replay = (topic, more = {}) => log.replay({ topic, bufferBytes, ...more });
+  (opened = log.consumer({ group, topics: [topic], from: "earliest", ...common(), ...more }));
+const replay = (topic, more = {}) =>
+  (opened = log.replay({ topic, ...common(), ...given.replay, ...more }));
 const run = (topic, handler, more = {}) => consumer(topic).run({ handler, ...more });
 
 async function each(records, handle) {
@@ -63,8 +74,15 @@ async function eachOfBatches(batches, handle) {
 async function project(topic, handle, more = {}) {
   const apply = (records) => each(records, handle);
   const store = new MemoryDatabase();
-  const options = { group, topics: [topic], store, apply, max: 10, bufferBytes, ...more };
-  await (await log.project(options)).finished;
+  const options = { group, topics: [topic], store, apply, max: 10, ...common(), ...more };
+  opened = await log.project({ ...options, ...given.projection });
+  await opened.finished;
+}
+
+function follow(topic, handle, more = {}) {
+  const options = { signal: given.signal, ...given.replay, ...more };
+  opened = log.stream({ topic, value: bytes }).follow(options);
+  return each(opened, ({ record }) => record && handle(record));
 }
 
 async function queueOn(topic) {
@@ -136,13 +154,11 @@ const READERS = [
   },
   {
     name: "a view",
-    read: (topic, handle) =>
-      log.materialize({
-        topic,
-        bufferBytes,
-        follow: true,
-        fold: async (_state, record) => await handle(record),
-      }),
+    read: async (topic, handle) => {
+      const fold = (_state, record) => Promise.try(handle, record).then(() => "seen");
+      opened = await log.materialize({ topic, ...common(), follow: true, fold, ...given.view });
+      await opened.closed;
+    },
   },
   { name: "a projection", commits: true, read: project },
   {
@@ -165,17 +181,22 @@ const READERS = [
   {
     name: "a stream that is followed",
     isByKey: true,
-    read: (topic, handle) =>
-      each(log.stream({ topic, value: bytes }).follow(), ({ record }) => record && handle(record)),
+    read: follow,
   },
   {
     name: "a worker",
-    read: async (t, handler) => (await queueOn(t)).work({ handler, concurrency: 4 }),
+    read: async (t, handler) => {
+      const options = { handler, concurrency: 4, signal: given.signal };
+      opened = await (await queueOn(t)).work(options);
+      await opened.finished;
+    },
   },
   {
     name: "a loop over jobs",
-    read: async (t, handle) =>
-      each((await queueOn(t)).jobs(), (job) => handle(job).then(() => job.done())),
+    read: async (t, handle) => {
+      opened = (await queueOn(t)).jobs({ signal: given.signal });
+      await each(opened, (job) => handle(job).then(() => job.done()));
+    },
   },
 ];
 
@@ -215,6 +236,114 @@ describe("keys, values and headers", () => {
     const count = COMPRESSIONS.length * BATCH_SIZE;
     await readUntil(read("codecs", handle), () => classes.length >= count);
     expect(new Set(classes)).toEqual(new Set(["Buffer,Buffer,Buffer,Buffer"]));
+  });
+});
+
+describe("how a read ends", () => {
+  const FAILS = "OFFSET_OUT_OF_RANGE";
+  /** What each event does to a kind of reader. The brokers keep the positions of jobs. */
+  const ENDS = [
+    { of: /view/, signal: "ends", close: "ends", deletion: FAILS, tombstone: "rebuilds" },
+    { of: /projection/, signal: "ends", close: "ends", deletion: FAILS, tombstone: FAILS },
+    { of: /worker/, signal: "ends", close: "ends" },
+    { of: /jobs/, signal: "ABORTED", close: "ends" },
+    { of: /follow/, signal: "ABORTED", close: "ends", deletion: FAILS, tombstone: FAILS },
+    { of: /replay/, signal: "ABORTED", close: "CLOSED", deletion: FAILS, tombstone: FAILS },
+    { of: /./, signal: "ABORTED", close: "ends", deletion: FAILS, tombstone: FAILS },
+  ];
+  const ROWS = [
+    ...READERS.filter(({ name }) => name !== "an entity's events"),
+    {
+      name: "the batches of a replay that follows",
+      read: (t, handle) => eachOfBatches(replay(t, { follow: true }).batches(), handle),
+    },
+    { name: "a follower of one key", read: (t, handle) => follow(t, handle, { keys: [KEY] }) },
+  ].map((reader) => ({ ...reader, ...ENDS.find(({ of }) => of.test(reader.name)) }));
+  const RESUMING = ROWS.filter(({ deletion }) => deletion !== undefined);
+
+  const outcomeOf = (reading: Promise<unknown>) =>
+    reading.then(
+      () => "ends",
+      (error) => error.code ?? error,
+    );
+  const put = (key, value) => log.producer().send({ topic: group, key, value });
+
+  beforeAll(async () => {
+    await using writer = connect({ brokers: cluster.addresses });
+    await writer.admin().createTopic({ name: "ending", partitions: 1, keyIndex: true });
+    await writer.producer().send({ topic: "ending", key: KEY, value: 1 });
+  });
+
+  /** Interrupts a reader that has had its record. One with an end is held just before that end. */
+  async function interrupt({ read, close }, event: () => unknown) {
+    const [first, interrupted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    opened = undefined;
+    const handle = async () => {
+      first.resolve();
+      if (close === "CLOSED") await interrupted.promise;
+    };
+    const outcome = outcomeOf(read("ending", handle));
+    await Promise.race([first.promise, outcome]);
+    // A call that is still starting a view or a projection rejects, like any other call.
+    await eventually("the reader has started", () => opened !== undefined, { pollMs: 10 });
+    await event();
+    interrupted.resolve();
+    return await outcome;
+  }
+
+  it.for(ROWS)("at an aborted signal, $name: $signal", async (row) => {
+    const stop = new AbortController();
+    given.signal = stop.signal;
+    expect(await interrupt(row, () => stop.abort())).toBe(row.signal);
+  });
+
+  it.for(ROWS)("at the client's close, $name: $close", async (row) => {
+    expect(await interrupt(row, () => log.close())).toBe(row.close);
+  });
+
+  /** Reads a table of one record, stops, and prepares the reader's next run. */
+  async function runOnce({ name, read, commits }) {
+    const lags = { "max.compaction.lag.ms": "100", "delete.retention.ms": "0" };
+    const config = { "cleanup.policy": "compact,delete", ...lags };
+    await log.admin().createTopic({ name: group, partitions: 1, keyIndex: true, config });
+    const written = await put(KEY, 1);
+    given.view = { name: group, store: new MemorySnapshotStore(), snapshotEvery: 1 };
+    given.projection = { store: new MemoryDatabase() };
+    let hasRead = false;
+    opened = undefined;
+    const reading = read(group, async () => void (hasRead = true));
+    await readUntil(reading, () => hasRead && opened !== undefined);
+    if (commits) await log.admin().waitForGroup(group, { to: written });
+    if (/replay|follow/.test(name)) given.replay = { from: { cursor: opened.cursor } };
+    await log.close();
+    await reading;
+    log = newClient();
+  }
+
+  /** The outcome of the next run, which is "goes on" if that gets a record. */
+  function resume({ read }) {
+    const next = Promise.withResolvers<string>();
+    const outcome = outcomeOf(read(group, async () => next.resolve("goes on")));
+    return Promise.race([outcome, next.promise]);
+  }
+
+  it.for(RESUMING)("after deleted records, $name: $deletion", async (row) => {
+    await runOnce(row);
+    await put(KEY, 2);
+    await log.admin().deleteRecords(group, { before: "latest" });
+    await put(KEY, 3);
+    expect(await resume(row)).toBe(row.deletion);
+  });
+
+  it.for(RESUMING)("after a missed tombstone, $name: $tombstone", async (row) => {
+    await runOnce(row);
+    await put(KEY, null);
+    await put("other", 2);
+    const recordsLeft = () => Array.fromAsync(log.replay({ topic: group }));
+    await eventually("the tombstone is removed", async () => (await recordsLeft()).length === 1);
+    const outcome = await resume(row);
+    const isRebuilt = outcome === "goes on" && warnings.some((text) => text.includes("rebuilt"));
+    expect(isRebuilt ? "rebuilds" : outcome).toBe(row.tombstone);
   });
 });
 

@@ -17,6 +17,7 @@ export interface FoundOffset
   extends Pick<
     OffsetAnswer,
     | "agreedCleanOffset"
+    | "tombstonesRemovedBelow"
     | "compaction"
     | "index"
     | "archive"

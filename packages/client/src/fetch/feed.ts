@@ -7,7 +7,8 @@ import type { FetchStream, FeedSubscription } from "./fetch-stream.ts";
 
 /**
  * One partition that is being read. `Fetcher` subscribes to it on a stream to its leader, which
- * then sends batches in messages called pushes. Only `Fetcher` and its helpers change a feed.
+ * then sends batches in messages called pushes. Only `Fetcher` and its helpers change a feed,
+ * except for `compactedTo`.
  */
 export interface Feed {
   readonly topic: string;
@@ -38,13 +39,18 @@ export interface Feed {
   partitionCount: number | undefined;
   logStartOffset: number;
   leaderEpoch: number;
-  /** Compaction may have removed tombstones below this offset before the feed reached them. */
-  missedTombstonesBelow: number;
+  /** How far compaction has come at least, as last reported. */
+  cleanOffset: number;
+  /**
+   * How far compaction had come when the reader began. A reader that resumes sets it to what it has
+   * stored. Without that it begins now, and the first push at feature level 12 sets it.
+   */
+  compactedTo: number | undefined;
   /** Grows with every seek, pause and removal: batches of an earlier generation are dropped. */
   generation: number;
   /**
    * "unrouted": waits to be subscribed at its leader. "stopped": waits for a seek, because the
-   * position is out of range or the topic was recreated.
+   * position is out of range, tombstones after it are gone, or the topic was recreated.
    */
   state: "unrouted" | "subscribed" | "paused" | "stopped" | "removed";
   /** Number of the latest subscription, which went to the broker `brokerId`. */
@@ -90,7 +96,8 @@ export function newFeed(
     partitionCount: undefined,
     logStartOffset: 0,
     leaderEpoch: 0,
-    missedTombstonesBelow: 0,
+    cleanOffset: 0,
+    compactedTo: undefined,
     generation: 0,
     state: "unrouted",
     subscription: 0,
@@ -125,9 +132,13 @@ export function notePush(feed: Feed, push: ConsumePush): void {
   feed.logStartOffset = push.logStartOffset;
   feed.leaderEpoch = push.leaderEpoch;
   if (push.partitionCount > 0) feed.partitionCount = push.partitionCount;
-  if (push.tombstonesRemovedBelow > Math.max(feed.position, feed.missedTombstonesBelow)) {
-    feed.missedTombstonesBelow = push.tombstonesRemovedBelow;
-  }
+}
+
+/** Takes from a push how far compaction has come. A feed that has read nothing begins there. */
+export function noteCompaction(feed: Feed, push: ConsumePush): void {
+  feed.cleanOffset = push.agreedCleanOffset ?? push.tombstonesRemovedBelow;
+  if (feed.compactedTo === undefined) feed.compactedTo = push.agreedCleanOffset;
+  else if (feed.position === 0) feed.compactedTo = Math.max(feed.compactedTo, feed.cleanOffset);
 }
 
 /** Takes from a push how far a reader of committed records may read, and what holds it there. */

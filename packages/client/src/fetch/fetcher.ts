@@ -8,12 +8,14 @@ import type { Scope } from "../runtime/scope.ts";
 import { BacklogWatch } from "./backlog-watch.ts";
 import { batchesInBlocks } from "./batches-in-blocks.ts";
 import type { Share, Sharing } from "./core/fetch-buffer.ts";
+import { missedTombstones, missesTombstones } from "./core/missed-tombstones.ts";
 import { FetchStream } from "./fetch-stream.ts";
 import {
   abortedBefore,
   becomesSuspect,
   type Feed,
   newFeed,
+  noteCompaction,
   noteHolder,
   notePush,
   subscriptionOf,
@@ -29,7 +31,10 @@ import { paceYoungCollections } from "./young-collections.ts";
 interface FetcherListener {
   /** A feed has got a push. Without one, a broker holds batches back for a quota. */
   onData(feed?: Feed): void;
-  /** The position is outside the partition. The feed is idle until `seek`. */
+  /**
+   * The position is outside the partition, or compaction has removed tombstones after it. The feed
+   * is idle until `seek` or `skip`.
+   */
   onOutOfRange(feed: Feed, error: CodedError): void;
   /** The feed cannot continue. */
   onFailed(feed: Feed, error: CodedError): void;
@@ -304,6 +309,7 @@ export class Fetcher {
       return;
     }
     feed.isConfirmed = true;
+    if (this.#stopsAtMissedTombstones(feed, push)) return share.release(sizeBytes);
     if (feed.attempts > 0) this.#cluster.trust(feed.brokerId);
     feed.attempts = 0;
     feed.lastError = undefined;
@@ -321,6 +327,20 @@ export class Fetcher {
       this.#reroute(feed, push.readReplica);
     }
     this.#options.listener.onData(feed);
+  }
+
+  /** Treats tombstones that were removed before the feed got them like deleted records. */
+  #stopsAtMissedTombstones(feed: Feed, push: ConsumePush): boolean {
+    noteCompaction(feed, push);
+    const { position, compactedTo } = feed;
+    const { tombstonesRemovedBelow } = push;
+    if (tombstonesRemovedBelow <= position) return false;
+    const unread = { position, end: this.#options.endOf(feed), compactedTo };
+    if (!missesTombstones(unread, tombstonesRemovedBelow)) return false;
+    this.#bySubscription.delete(feed.subscription);
+    feed.stream?.unsubscribe(feed.subscription);
+    this.#onPushError(feed, missedTombstones(feed, position, tombstonesRemovedBelow));
+    return true;
   }
 
   /** If the blocks of a push cannot be opened, this ends the feed's subscription. */

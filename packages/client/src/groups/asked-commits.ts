@@ -74,7 +74,7 @@ export class AskedCommits {
       if (!isList) return each.offset > committed;
       return each.offset !== committed || each.metadata !== undefined;
     });
-    this.#outsider ??= new Committer(cluster, groupId);
+    this.#outsider ??= new Committer(cluster, groupId, table);
     try {
       await this.#outsider.commit(offsets, signal ?? cluster.scope.signal);
     } catch (error) {

@@ -13,6 +13,8 @@ import type { GroupSession } from "./group-session.ts";
 export interface CommitOffset extends TopicPartition {
   readonly offset: number;
   readonly metadata?: string;
+  /** How far compaction had come when the group began to read the partition. */
+  readonly compactedTo?: number | undefined;
 }
 
 /** The offset to commit when a record is done. */
@@ -27,12 +29,18 @@ export function innerOffset(given: OffsetCommit): CommitOffset {
   return { topic, partition, offset, ...(metadata === undefined ? {} : { metadata }) };
 }
 
+/** The partitions of the consumer that commits. */
+interface ReadPartitions {
+  compactedToAt(next: CommitOffset): number | undefined;
+}
+
 const OFFSETS_PER_COMMIT = 10_000;
 
 /** Commits offsets of a group: through the member's session, or by a separate call. */
 export class Committer implements OffsetOwner {
   readonly cluster: Cluster;
   readonly groupId: string;
+  readonly #table: ReadPartitions | undefined;
   #last: Promise<void> = Promise.resolve();
   #commitCount = 0;
   /** The ends of the transactions that have its offsets. */
@@ -45,9 +53,10 @@ export class Committer implements OffsetOwner {
   /** What `commitPassed` stores with an offset. */
   metadataOf: ((partition: TopicPartition) => Pick<CommitOffset, "metadata">) | undefined;
 
-  constructor(cluster: Cluster, groupId: string) {
+  constructor(cluster: Cluster, groupId: string, table?: ReadPartitions) {
     this.cluster = cluster;
     this.groupId = groupId;
+    this.#table = table;
   }
 
   /**
@@ -155,13 +164,20 @@ export class Committer implements OffsetOwner {
     // A plain commit that arrived later would remove these offsets.
     await this.#last;
     for (let from = 0; from < claim.offsets.length; from += OFFSETS_PER_COMMIT) {
-      const offsets = claim.offsets.slice(from, from + OFFSETS_PER_COMMIT);
+      const offsets = this.#withCompaction(claim.offsets.slice(from, from + OFFSETS_PER_COMMIT));
       const request = { writer, commit: { groupId, offsets, ...claim.member } };
       await this.#link.call(limits, (connection, each) =>
         connection.call("TransactionService", "commitTransactionOffsets", request, each),
       );
     }
   };
+
+  #withCompaction(offsets: readonly CommitOffset[]): readonly CommitOffset[] {
+    return offsets.map((each) => {
+      const compactedTo = this.#table?.compactedToAt(each);
+      return compactedTo === undefined ? each : { ...each, compactedTo };
+    });
+  }
 
   async #commit(offsets: readonly CommitOffset[], signal: AbortSignal): Promise<void> {
     for (let from = 0; from < offsets.length; from += OFFSETS_PER_COMMIT) {
@@ -171,9 +187,10 @@ export class Committer implements OffsetOwner {
 
   async #commitSome(offsets: readonly CommitOffset[], signal: AbortSignal): Promise<void> {
     const { session } = this;
+    const sent = this.#withCompaction(offsets);
     if (session?.isJoined === true) {
       try {
-        await this.cluster.scope.race(session.commit(offsets), signal);
+        await this.cluster.scope.race(session.commit(sent), signal);
         this.cluster.telemetry.committed(this.groupId, offsets);
         return;
       } catch (thrown) {
@@ -185,7 +202,7 @@ export class Committer implements OffsetOwner {
     }
     await callCoordinator(this.cluster, this.groupId, {
       method: "commitOffsets",
-      request: { groupId: this.groupId, offsets, ...memberOf(session) },
+      request: { groupId: this.groupId, offsets: sent, ...memberOf(session) },
       signal,
     });
     this.cluster.telemetry.committed(this.groupId, offsets);

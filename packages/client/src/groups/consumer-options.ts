@@ -80,10 +80,10 @@ interface CommonOptions<Key, Value> {
   /** Aborting this signal ends the loop or the run with ABORTED, and then closes the consumer. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * With "earliest" or "latest", the consumer skips records that were deleted before it had read
-   * them, and continues at the oldest one. Without `from`, this also says where to start, as in
-   * Kafka, and "none" needs a committed offset. Default: deleted records, and an offset beyond the
-   * end, fail with OFFSET_OUT_OF_RANGE.
+   * With "earliest" or "latest", the consumer skips records and tombstones that were deleted before
+   * it had read them, and continues at the next record. Without `from`, this also says where to
+   * start, as in Kafka, and "none" needs a committed offset. Default: such deletions, and an offset
+   * beyond the end, fail with OFFSET_OUT_OF_RANGE.
    */
   readonly autoOffsetReset?: OffsetReset;
   /** True is the same as `from: "earliest"`, and false as `from: "latest"`. */

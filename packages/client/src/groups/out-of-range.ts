@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { BatchQueue } from "../fetch/batch-queue.ts";
+import { isMissedTombstones, withWayOn } from "../fetch/core/missed-tombstones.ts";
 import type { Feed } from "../fetch/feed.ts";
 import type { Scope } from "../runtime/scope.ts";
 import type { ConsumerSettings } from "./consumer-options.ts";
@@ -29,6 +30,7 @@ export async function resetFeed(
   error: CodedError,
   deps: ResetDependencies,
 ): Promise<void> {
+  if (isMissedTombstones(error)) return passTombstones(feed, error, deps);
   const { cluster, scope, settings, table, queue, hasStates } = deps;
   const { topic, partition, position: missingOffset } = feed;
   const isRecreated = error.details["isNewTopic"] === true;
@@ -79,6 +81,37 @@ export async function resetFeed(
     if (scope.isClosed) return;
     queue.failAt(feed, CodedError.from(failure));
   }
+}
+
+/** Goes on without the removed tombstones if the application has asked for that, and else fails. */
+function passTombstones(feed: Feed, error: CodedError, deps: ResetDependencies): void {
+  const { cluster, settings, queue } = deps;
+  const { topic, partition, position } = feed;
+  const { reset = "none" } = settings;
+  if (reset === "none") return queue.failAt(feed, withWayOn(error, wayPastTombstones(feed, deps)));
+  const message = `${error.message}; reading continues without them`;
+  cluster.environment.logger.warn({ topic, partition, reset }, message);
+  feed.compactedTo = undefined;
+  queue.fetcher.skip(feed, position);
+}
+
+function wayPastTombstones(
+  { topic, partition }: Feed,
+  { settings: { group, assign }, hasStates }: ResetDependencies,
+): string {
+  const always = 'set autoOffsetReset: "earliest"';
+  if (hasStates) {
+    const rebuild = "start the transform with a new group and a new topic for its states";
+    return `${rebuild}. To go on with the states of the deleted keys, ${always}`;
+  }
+  const without = "To go on without those deletions";
+  if (assign !== undefined)
+    return `empty the copy, and assign at "earliest". ${without}, ${always}`;
+  const command = `strata group reset-offsets ${group} --topic ${topic}`;
+  return (
+    `stop the group, empty the copy, and run \`${command} --to start --execute\`. ${without}, ` +
+    `run \`${command} --partition ${partition} --shift 0 --execute\`, or ${always}`
+  );
 }
 
 function outOfRangeError(

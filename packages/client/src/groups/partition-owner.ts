@@ -96,7 +96,7 @@ export class PartitionOwner {
     this.#table = options.table;
     this.reader = options.reader;
     const { group } = options.settings;
-    this.committer = group === undefined ? undefined : new Committer(cluster, group);
+    this.committer = group === undefined ? undefined : new Committer(cluster, group, options.table);
     this.#scope.onClose(() => {
       this.#tickTimer?.cancel();
       this.#warnOfUnfinishedCommit();

@@ -20,6 +20,8 @@ interface Row {
   readonly pausedBy: Set<Pauser>;
   /** Whether a rule has chosen the start, because the reader had no offset. */
   readonly isByRule: boolean;
+  /** How far compaction had come at the last commit that set the group back. */
+  compactedAtStepBack?: number;
 }
 
 /**
@@ -41,9 +43,10 @@ export class PartitionTable {
   add(start: StartOffset): PartitionPosition {
     const { topic, partition, offset, committed, isByRule } = start;
     const feed = this.#fetcher.add(topic, partition, offset);
+    feed.compactedTo = start.compactedTo;
     const position = this.#positions.add({ topic, partition }, offset, committed);
     const pausedBy = new Set<Pauser>();
-    const row = { feed, position, ownership: new AbortController(), pausedBy, isByRule };
+    const row: Row = { feed, position, ownership: new AbortController(), pausedBy, isByRule };
     this.#rows.set(partitionName(start), row);
     this.#byFeed.set(feed, position);
     return position;
@@ -132,9 +135,24 @@ export class PartitionTable {
     return this.#rows.get(partitionName(partition))?.feed.partitionCount ?? 0;
   }
 
+  /**
+   * What to commit with an offset, so that the partition's next reader notices missed tombstones. A
+   * commit that sets the group back is a new beginning, before which the removed ones are no gap.
+   */
+  compactedToAt(place: TopicPartition & { readonly offset: number }): number | undefined {
+    const row = this.#rows.get(partitionName(place));
+    if (row === undefined) return undefined;
+    const { compactedTo, cleanOffset } = row.feed;
+    if (place.offset < row.position.committed) row.compactedAtStepBack = cleanOffset;
+    if (compactedTo === undefined) return undefined;
+    return Math.max(compactedTo, row.compactedAtStepBack ?? 0);
+  }
+
   /** Continues at another offset. Throws RangeError for a partition that is not assigned. */
   seek(partition: TopicPartition, offset: number): void {
     const { feed, position } = this.#row(partition);
+    // The reader begins anew, so the tombstones that are gone by now are no gap.
+    if (offset !== position.passed || feed.state === "stopped") feed.compactedTo = undefined;
     position.wasSought ||= offset !== position.passed;
     position.moveTo(offset);
     this.moves.forget(partition);

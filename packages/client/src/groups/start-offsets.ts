@@ -1,6 +1,10 @@
 import { CodedError, FIRST_RECORD_METADATA, groupPlaceOf } from "@stratalog/base";
 import { fromPublicOffset } from "../core/public-offset.ts";
-import { type CursorOffsets, offsetsOfCursor } from "../replay/core/topic-cursor.ts";
+import {
+  compactedToOfCursor,
+  type CursorOffsets,
+  offsetsOfCursor,
+} from "../replay/core/topic-cursor.ts";
 import {
   groupByTopic,
   partitionName,
@@ -23,6 +27,8 @@ export interface StartOffset extends TopicPartition {
   readonly committed: number;
   /** Whether a rule such as "earliest" has chosen the offset, because the reader had none. */
   readonly isByRule: boolean;
+  /** How far compaction had come when the reader began, if it resumes and has stored that. */
+  readonly compactedTo?: number | undefined;
 }
 
 /** Where a member of a group begins in a partition. */
@@ -64,7 +70,7 @@ export async function findStartOffsets(
   rules: StartRules,
 ): Promise<readonly MemberStart[]> {
   const { group, from = "earliest", sought, signal } = rules;
-  const { committed, fromFirst, metadata } =
+  const { committed, fromFirst, metadata, compacted } =
     group === undefined ? NOTHING : await fetchStored(cluster, group, { partitions, signal });
   const missing = partitions.filter(
     (each) => !committed.has(partitionName(each)) && !sought.has(partitionName(each)),
@@ -77,12 +83,16 @@ export async function findStartOffsets(
   };
   const chosen = await lookUp(from === "earliest" ? [] : older, from);
   const firsts = await lookUp(from === "latest" ? without(missing, older) : missing, "earliest");
+  const isCursor = chosen.size > 0 && typeof from === "object" && "cursor" in from;
+  const ofCursor = isCursor ? compactedToOfCursor(from.cursor) : [];
   return partitions.map(({ topic, partition }) => {
     const key = partitionName({ topic, partition });
     const [known, first] = [committed.get(key), firsts.get(key)];
     const byRule = chosen.get(key) ?? first;
     const offset = sought.get(key) ?? known ?? byRule ?? 0;
-    const start = { topic, partition, offset, committed: known ?? -1 };
+    const byCursor = chosen.has(key) ? ofCursor[partition] : undefined;
+    const compactedTo = offset === known ? compacted.get(key) : byCursor;
+    const start = { topic, partition, offset, committed: known ?? -1, compactedTo };
     const isByRule = byRule !== undefined;
     if (known !== undefined || metadata.get(key) === FIRST_RECORD_METADATA) {
       return { ...start, isByRule, unstored: undefined };
@@ -91,7 +101,9 @@ export async function findStartOffsets(
     const isFirst = isByRule
       ? first !== undefined && offset <= first
       : fromFirst.has(key) || rules.from === "earliest";
-    const place = isFirst ? { offset: 0, metadata: FIRST_RECORD_METADATA } : { offset };
+    const place = isFirst
+      ? { offset: 0, metadata: FIRST_RECORD_METADATA }
+      : { offset, compactedTo };
     return { ...start, isByRule, unstored: { topic, partition, ...place } };
   });
 }
@@ -215,9 +227,16 @@ interface Stored {
   /** Partitions that are new to the group: they are read from their first record. */
   readonly fromFirst: ReadonlySet<string>;
   readonly metadata: ReadonlyMap<string, string>;
+  /** How far compaction had come when the group began, where its last commit has said so. */
+  readonly compacted: ReadonlyMap<string, number | undefined>;
 }
 
-const NOTHING: Stored = { committed: new Map(), fromFirst: new Set(), metadata: new Map() };
+const NOTHING: Stored = {
+  committed: new Map(),
+  fromFirst: new Set(),
+  metadata: new Map(),
+  compacted: new Map(),
+};
 
 /** Waits while a transaction has offsets of one of the partitions. */
 export async function fetchStored(
@@ -238,5 +257,6 @@ export async function fetchStored(
     else if (place !== undefined) committed.set(partitionName(each), place);
   }
   const metadata = new Map(response.offsets.map((each) => [partitionName(each), each.metadata]));
-  return { committed, fromFirst, metadata };
+  const compacted = new Map(response.offsets.map((one) => [partitionName(one), one.compactedTo]));
+  return { committed, fromFirst, metadata, compacted };
 }

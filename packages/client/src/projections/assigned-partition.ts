@@ -105,6 +105,7 @@ export class AssignedPartition<Key, Value> {
   /** Fetches the records from the stored offset on, if the feed is paused. */
   resume(stored = this.state.stored): void {
     this.state.readFrom(stored, this.#nowMs());
+    this.#feed.compactedTo = this.#deps.transactions.notes.compactedToOf(this.key);
     this.#deps.table.resume(this.key, "run");
   }
 
@@ -126,8 +127,7 @@ export class AssignedPartition<Key, Value> {
     const position = table.positionOf(this.#feed);
     const signal = table.signalOf(key);
     const origin = originOf(cluster.cache.clusterId ?? "", this.#feed.topicId ?? this.#topicId);
-    const { missedTombstonesBelow } = this.#feed;
-    const moves = [{ key, origin, from: this.state.stored, end, missedTombstonesBelow }];
+    const moves = [{ key, origin, from: this.state.stored, end, feed: this.#feed }];
     const outcome = await transactions.attempt({ moves, records, end, signal }, this.retries);
     // During a handover, the group still gets this offset.
     if (outcome.kind === "applied") position?.passAtLeast(end);

@@ -4,10 +4,11 @@ import { callCoordinator } from "../connection/group-calls.ts";
 import { listOffsets } from "../connection/list-offsets.ts";
 import { isTemporary, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
 import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
+import type { Feed } from "../fetch/feed.ts";
 import type { Scope } from "../runtime/scope.ts";
 import type { PositionKey } from "./offset-store.ts";
 import type { ProjectOptions } from "./project-options.ts";
-import { lostTableError, missedTombstonesError } from "./projection-errors.ts";
+import { lostTableError } from "./projection-errors.ts";
 import { hasStartPoint } from "./start-positions.ts";
 
 /** What is known of a partition besides its stored position. */
@@ -25,9 +26,7 @@ interface Note {
 /** A partition whose next batch is about to be applied. */
 interface Reading {
   readonly key: PositionKey;
-  readonly from: number;
-  /** Compaction has removed tombstones below this offset before they were fetched. */
-  readonly missedTombstonesBelow?: number | undefined;
+  readonly feed?: Feed | undefined;
 }
 
 const NONE: Note = { offset: -1 };
@@ -90,10 +89,16 @@ export class GroupNotes {
     if (first.length === 0) return;
     const queries = first.map(({ key }) => ({ ...key, at: "earliest" as const }));
     const found = await listOffsets(this.#cluster, queries, signal).catch(() => []);
-    for (const [at, { key, missedTombstonesBelow = 0 }] of first.entries()) {
-      const compactedTo = Math.max(found[at]?.agreedCleanOffset ?? 0, missedTombstonesBelow);
+    for (const [at, { key, feed }] of first.entries()) {
+      const compactedTo = Math.max(found[at]?.agreedCleanOffset ?? 0, feed?.cleanOffset ?? 0);
       this.#notes.set(partitionName(key), { ...this.#noteOf(key), compactedTo });
+      if (feed !== undefined) feed.compactedTo = compactedTo;
     }
+  }
+
+  /** What a feed that begins at the partition's stored position must know of compaction. */
+  compactedToOf(partition: TopicPartition): number | undefined {
+    return this.#noteOf(partition).compactedTo;
   }
 
   /** The error for a position that the store lacks, if it was in another table. */
@@ -103,13 +108,6 @@ export class GroupNotes {
     return isOtherTable && before.offset > 0
       ? lostTableError("the table of positions was dropped and created again", key.group)
       : undefined;
-  }
-
-  /** The error for a batch before which a deletion may have been missed. */
-  tombstoneError({ key, from, missedTombstonesBelow = 0 }: Reading): CodedError | undefined {
-    const { compactedTo = 0 } = this.#noteOf(key);
-    const isMissed = from > 0 && missedTombstonesBelow > Math.max(from, compactedTo);
-    return isMissed ? missedTombstonesError(key, from) : undefined;
   }
 
   #noteOf(partition: TopicPartition): Note {

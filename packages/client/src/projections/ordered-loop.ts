@@ -145,6 +145,9 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
     const scope = new Scope("projection", this.#cluster.environment.timers, this.reading);
     try {
       const merged = new MergedRecords(this.#cluster, scope, this.#options, this.#partitions);
+      for (const { key, feed } of this.#partitions) {
+        if (feed !== undefined) feed.compactedTo = this.#transactions.notes.compactedToOf(key);
+      }
       // The start is over once the group has the stored offsets, so that `waitForGroup` sees those.
       this.#updateGroup();
       await scope.waitFor(this.#mirror.sending, CHECK_INTERVAL_MS);
@@ -219,8 +222,7 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
     const step = {
       moves: partitions.map((each) => {
         const { key, origin, stored: from, feed } = each;
-        const { missedTombstonesBelow } = feed ?? {};
-        return { key, origin, from, end: endOf(each), missedTombstonesBelow };
+        return { key, origin, from, end: endOf(each), feed };
       }),
       records: batch?.records ?? [],
       end: this.#partitions.reduce((sum, each) => sum + endOf(each), 0),

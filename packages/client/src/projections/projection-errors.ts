@@ -1,6 +1,7 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import { chainText } from "../core/error-chain.ts";
 import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
+import { isMissedTombstones, withWayOn } from "../fetch/core/missed-tombstones.ts";
 import type { PositionKey, StoredPosition } from "./offset-store.ts";
 
 const REBUILD = "rebuild the read model, by emptying its tables and deleting its stored positions";
@@ -12,13 +13,14 @@ export function offsetError(key: PositionKey, { offset }: StoredPosition): Coded
   return new CodedError("INVALID_CONFIG", `${message}: it must be a bigint of at least 0`);
 }
 
-/** Where to go on after a broker has refused a stored offset. Throws if that would skip records. */
+/** Where to go on after a feed has stopped at its offset. Throws if that would skip records. */
 export function startAfter(
   cause: CodedError,
   key: PositionKey,
   stored: number,
   from: unknown,
 ): number {
+  if (isMissedTombstones(cause)) throw withWayOn(cause, REBUILD, { ...key });
   const start = Number(cause.details["logStartOffset"] ?? 0);
   if (stored === 0 && (start === 0 || from === "earliest")) return start;
   throw rangeError(key, stored, cause);
@@ -47,14 +49,6 @@ export function lostTableError(problem: string, group: string | undefined): Code
     "table with its rows. Or empty the read model, and ask for a rebuild by deleting the group: " +
     `\`strata group delete ${group ?? "GROUP"} --yes\``;
   return new CodedError("INVALID_REQUEST", message, { details: { ...(group && { group }) } });
-}
-
-/** The error for a position behind which compaction has removed tombstones. */
-export function missedTombstonesError(key: PositionKey, offset: number): CodedError {
-  const message =
-    `compaction has removed tombstones of ${partitionName(key)} before they were applied, so ` +
-    `deleted keys would stay: ${REBUILD}. A longer delete.retention.ms allows longer outages`;
-  return new CodedError("OFFSET_OUT_OF_RANGE", message, { details: { ...key, offset } });
 }
 
 /** Adds the way out to the error of a client whose cluster was replaced while it ran. */

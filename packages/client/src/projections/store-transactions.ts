@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { RunningCode } from "../connection/await-close.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
+import type { Feed } from "../fetch/feed.ts";
 import { CallContext } from "../groups/call-context.ts";
 import { runSettings } from "../groups/run-options.ts";
 import { type RetryPolicy, retryDelayMs } from "../handlers/core/retry-policy.ts";
@@ -27,7 +28,7 @@ interface Step<Key, Value> {
     readonly origin: string;
     readonly from: number;
     readonly end: number;
-    readonly missedTombstonesBelow?: number | undefined;
+    readonly feed?: Feed | undefined;
   }[];
   readonly records: readonly ConsumedRecord<Key, Value>[];
   /** The offset after the records. In time order, it is the sum over all partitions. */
@@ -265,8 +266,6 @@ export class StoreTransactions<Key, Value> {
         return [{ kind: "unstarted", keys: unsaved }, unchanged];
       // The offsets differ after a lost answer, another instance's write or a database's failover.
       const isNext = rows.every(({ move, stored }) => Number(stored.offset) === move.from);
-      if (isNext) error = moves.map((move) => this.notes.tombstoneError(move)).find(Boolean);
-      if (error !== undefined) return [error, unchanged];
       if (isNext && records.length > 0) {
         await this.#apply(() => this.#options.apply([...records], tx, context));
       }

@@ -1,11 +1,17 @@
-import { CodedError, type TimeRange } from "@stratalog/base";
+import { CodedError, SUBCODE, type TimeRange } from "@stratalog/base";
 import { partitionOfKey } from "@stratalog/record-batch";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import { fromPublicOffset } from "../core/public-offset.ts";
 import { planReplay, type ReplayPartition, type PartitionRange } from "./core/replay-plan.ts";
-import { cursorOutOfRange, offsetsOfCursor, parseCursor } from "./core/topic-cursor.ts";
+import {
+  compactedToOfCursor,
+  cursorOutOfRange,
+  offsetsOfCursor,
+  parseCursor,
+} from "./core/topic-cursor.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets, offsetSpecOf, type OffsetSpec } from "../connection/list-offsets.ts";
+import { missedTombstones, missesTombstones, withWayOn } from "../fetch/core/missed-tombstones.ts";
 import { streamKey } from "../fetch/read-key.ts";
 import { wholeTopic } from "./newest-topic.ts";
 import { cursorIn, REPLAY_END, type ReplayEnd, type ReplayOptions } from "./replay-options.ts";
@@ -22,11 +28,28 @@ export function rangesOf(
   from: RangeOptions["from"],
 ): readonly PartitionRange[] {
   const plan = planReplay(bounds);
-  if (plan.ok) return plan.ranges;
+  if (plan.ok) {
+    for (const each of bounds) checkTombstones(each, from);
+    return plan.ranges;
+  }
   const error = outOfRangeError(plan.outOfRange);
   if (cursorIn(from) === undefined) throw error;
   const where = plan.outOfRange.wantedStart < plan.outOfRange.earliest ? "expired" : "beyond-end";
   throw cursorOutOfRange(where, error.message, error.details);
+}
+
+/** A read by the key index has no fetch that would notice, and `start` must refuse the cursor. */
+function checkTombstones(bounds: ReplayPartition, from: RangeOptions["from"]): void {
+  const { wantedStart: position, wantedEnd: end, compactedTo, tombstonesRemovedBelow = 0 } = bounds;
+  if (!missesTombstones({ position, end, compactedTo }, tombstonesRemovedBelow)) return;
+  throw replayError(missedTombstones(bounds, position, tombstonesRemovedBelow), from);
+}
+
+/** The error of a replay that has missed tombstones. */
+export function replayError(missed: CodedError, from: RangeOptions["from"]): CodedError {
+  if (cursorIn(from) === undefined) return withWayOn(missed, "empty the copy, and read again");
+  const details = { subcode: SUBCODE.cursorExpired };
+  return withWayOn(missed, "empty the copy, and start without the cursor", details);
 }
 
 /**
@@ -83,16 +106,24 @@ export async function resolveBounds(
     const isLoose = isTime(from) || homes?.has(partitions[index] ?? 0) === false;
     return isLoose ? clamp(offset, earliest[index] ?? 0, latest[index] ?? 0) : offset;
   });
-  return partitions.map((partition, index) => ({
-    topic,
-    partition,
-    wantedStart: wantedStart[index] ?? 0,
-    wantedEnd: wantedEnd[index] ?? 0,
-    earliest: earliest[index] ?? 0,
-    latest: latest[index] ?? 0,
-    agreedCleanOffset: starts[index]?.agreedCleanOffset ?? 0,
-    isCompacted: Boolean(starts[index]?.compaction),
-  }));
+  const resumed = cursorIn(from) === undefined ? [] : compactedToOfCursor(cursorIn(from));
+  return partitions.map((partition, index) => {
+    const { agreedCleanOffset = 0, tombstonesRemovedBelow, compaction } = starts[index] ?? {};
+    // Tombstones in a partition that cannot have the keys do not concern the reader.
+    const stored = homes?.has(partition) === false ? undefined : resumed[partition];
+    return {
+      topic,
+      partition,
+      wantedStart: wantedStart[index] ?? 0,
+      wantedEnd: wantedEnd[index] ?? 0,
+      earliest: earliest[index] ?? 0,
+      latest: latest[index] ?? 0,
+      agreedCleanOffset,
+      tombstonesRemovedBelow,
+      compactedTo: tombstonesRemovedBelow === undefined ? undefined : (stored ?? agreedCleanOffset),
+      isCompacted: Boolean(compaction),
+    };
+  });
 }
 
 /** The partitions of the keys. Only a key index promises that a key is in no other. */

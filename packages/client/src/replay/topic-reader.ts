@@ -7,6 +7,7 @@ import type { Cluster } from "../connection/cluster.ts";
 import { BatchQueue } from "../fetch/batch-queue.ts";
 import { BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
 import { ANY_SIZE, type BatchSize } from "../fetch/core/batch-size.ts";
+import { isMissedTombstones } from "../fetch/core/missed-tombstones.ts";
 import type { Feed } from "../fetch/feed.ts";
 import { isHeldUp, withHold } from "../fetch/held-up-feeds.ts";
 import { endLoop, isInterruption } from "../runtime/loop-end.ts";
@@ -15,7 +16,7 @@ import { canUseIndex, replayByIndex } from "./indexed-replay.ts";
 import { IndexedBatches, type TopicBatch } from "./topic-batch.ts";
 import { cursorIn, type ReplayOptions } from "./replay-options.ts";
 import { ProgressMeter } from "./replay-progress.ts";
-import { homesOf, rangesOf, resolveBounds } from "./replay-ranges.ts";
+import { homesOf, rangesOf, replayError, resolveBounds } from "./replay-ranges.ts";
 import { selectedTimes } from "./time-selection.ts";
 
 /** How often a reader that waits for stored records checks that its topic still exists. */
@@ -62,6 +63,10 @@ export class TopicReader<Key, Value> {
   /** Where fetching ends, by partition. It is empty while new records are read. */
   readonly #ends = new Map<number, number>();
   #positions: (number | undefined)[] = [];
+  /** By partition, how far compaction had come when the reader began, unless it is past that. */
+  readonly #compactedTo: (number | undefined)[] = [];
+  /** Whether missed tombstones stop the reader: from level 12 on, or if `fixed` asks for it. */
+  #needsTombstones = false;
   #checkedMs = -Infinity;
   /** Whether a push has arrived since the last look for new partitions. */
   #hasNews = false;
@@ -88,7 +93,8 @@ export class TopicReader<Key, Value> {
   /** The positions as a string. Before the start it is the cursor of `from`, if there is one. */
   get cursor(): string | undefined {
     if (this.#topic === undefined) return cursorIn(this.#options.from);
-    return formatCursor(this.#topic, this.#positions, this.times);
+    const compactedTo = this.#needsTombstones ? this.#compactedTo : undefined;
+    return formatCursor(this.#topic, this.#positions, { times: this.times, compactedTo });
   }
 
   get hasErasure(): boolean {
@@ -214,6 +220,12 @@ export class TopicReader<Key, Value> {
     const { length } = this.#options.partitions === undefined ? ranges : known.leaders;
     this.#positions = Array.from({ length }, (_none, partition) => given[partition]);
     for (const { partition, start } of ranges) this.#positions[partition] = start;
+    for (const { partition, wantedStart, agreedCleanOffset = 0, compactedTo } of bounds) {
+      const offset = compactedTo ?? agreedCleanOffset;
+      // Leaving the others out keeps the cursor short.
+      if (offset > wantedStart) this.#compactedTo[partition] = offset;
+      this.#needsTombstones ||= compactedTo !== undefined;
+    }
     this.#topic = known;
     this.meter.begin(ranges);
     const reading = { serdes: { key, value }, bufferBytes, signal: scope.signal };
@@ -268,7 +280,16 @@ export class TopicReader<Key, Value> {
 
   #addFeed(queue: BatchQueue<Key, Value>, partition: number): void {
     const position = this.#positions[partition] ?? 0;
-    this.feeds.set(partition, queue.add(this.#options.topic, partition, position));
+    const feed = queue.add(this.#options.topic, partition, position);
+    if (this.#needsTombstones) feed.compactedTo = this.#compactedTo[partition] ?? 0;
+    this.feeds.set(partition, feed);
+  }
+
+  /** A feed begins anew while it has read nothing, and when the cluster reaches level 12. */
+  #noteCompactedTo({ partition, compactedTo }: Feed): void {
+    if (compactedTo === undefined) return;
+    this.#needsTombstones = true;
+    if (compactedTo > 0) this.#compactedTo[partition] = compactedTo;
   }
 
   /** Replaces the previous queue, so that a reader never has two streams to one broker. */
@@ -294,10 +315,13 @@ export class TopicReader<Key, Value> {
       endOf: ({ partition }) => this.#endOf(partition),
       onData: (feed) => {
         this.#hasNews = true;
-        if (feed && feed.position >= this.#endOf(feed.partition)) queue.fetcher.finish(feed);
+        if (feed === undefined) return;
+        this.#noteCompactedTo(feed);
+        if (feed.position >= this.#endOf(feed.partition)) queue.fetcher.finish(feed);
       },
-      // Retention deleted records before they were read, which a reader must report.
-      onOutOfRange: (_feed, error) => queue.fail(error),
+      // Records or tombstones were deleted before they were read, which a reader must report.
+      onOutOfRange: (_feed, error) =>
+        queue.fail(isMissedTombstones(error) ? replayError(error, this.#options.from) : error),
     });
     this.#fetchScope.onClose(() => queue.wake());
     return queue;

@@ -4,6 +4,7 @@ import type { ReplayPartition } from "../replay/core/replay-plan.ts";
 import type { ReadGoal } from "../core/written.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { ANY_SIZE, AS_STORED, type BatchSize } from "../fetch/core/batch-size.ts";
+import { isMissedTombstones } from "../fetch/core/missed-tombstones.ts";
 import { checkGoals, wholeTopic } from "../replay/newest-topic.ts";
 import type { ReplayEnd, ReplayOptions } from "../replay/replay-options.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
@@ -21,10 +22,10 @@ const REBUILDS_MAX = 3;
 const PASSES_MAX = 20;
 
 /**
- * The end of one pass over the new records. "dense": each offset had its record, or was aborted. "compacted": some
- * were removed. "missed-tombstones": a deletion may be among those, so a deleted key may remain.
+ * The end of one pass over the new records. "dense": each offset had its record, or was aborted.
+ * "compacted": some were removed.
  */
-type PassOutcome = "dense" | "compacted" | "missed-tombstones";
+type PassOutcome = "dense" | "compacted";
 
 interface ReaderOwner extends StatesOwner {
   /** The published states now include every record of the partition below `end`. */
@@ -114,6 +115,7 @@ export class ViewReader<State, Key, Value> {
     for (let rebuildCount = 0, passCount = 1; ; passCount++) {
       const bounds = await this.#boundsUpTo(to, signal);
       const outcome = await this.#foldPass(bounds, signal).catch((error: unknown) => {
+        if (isMissedTombstones(error)) return "missed-tombstones";
         if (this.#hasLostItsStart(error) && rebuildCount++ < REBUILDS_MAX) return "expired";
         throw error;
       });
@@ -181,7 +183,6 @@ export class ViewReader<State, Key, Value> {
       for (;;) {
         const batch = reader.take(AS_STORED) ?? (await reader.nextLive(AS_STORED));
         const { partition } = batch.feed;
-        if (this.#hasMissedTombstones(reader, partition)) return;
         const position = positions.get(partition) ?? 0;
         const holeCount = (holeCounts.get(partition) ?? 0) + batch.end - position - batch.count;
         const abortedCount = reader.feeds.get(partition)?.abortedCount ?? 0;
@@ -195,6 +196,8 @@ export class ViewReader<State, Key, Value> {
         this.#owner.onReached(partition, batch.end);
         if (this.#snapshots.isDue) await this.save();
       }
+    } catch (error) {
+      if (!isMissedTombstones(error)) throw error;
     } finally {
       reader.scope.close();
     }
@@ -271,7 +274,7 @@ export class ViewReader<State, Key, Value> {
   }
 
   #open(
-    fixed: readonly ReplayPartition[],
+    bounds: readonly ReplayPartition[],
     further: Pick<ReplayOptions, "signal" | "onProgress">,
   ): TopicReader<Key, Value> {
     const { topic, partitions, key, value, bufferBytes } = this.#options;
@@ -284,6 +287,10 @@ export class ViewReader<State, Key, Value> {
       ...further,
     };
     const { scope } = this.#owner;
+    const { compactedToAtStart } = this.states.folded;
+    const fixed = bounds.map((each) => {
+      return { ...each, compactedTo: compactedToAtStart.get(each.partition) ?? 0 };
+    });
     return new TopicReader(this.#cluster, options, { scope, fixed, wantsHoles: true });
   }
 
@@ -303,8 +310,6 @@ export class ViewReader<State, Key, Value> {
         const size = this.#passSize();
         const batch = reader.take(size) ?? (await reader.nextStored(size));
         if (batch === undefined) break;
-        // Checked first, so that no snapshot has a position beyond a missed tombstone.
-        if (this.#hasMissedTombstones(reader, batch.feed.partition)) return "missed-tombstones";
         knownCount += batch.count;
         const applying = this.states.apply(batch);
         if (applying !== undefined) await applying;
@@ -313,10 +318,7 @@ export class ViewReader<State, Key, Value> {
     } finally {
       reader.scope.close();
     }
-    for (const { partition, abortedCount } of reader.feeds.values()) {
-      if (this.#hasMissedTombstones(reader, partition)) return "missed-tombstones";
-      knownCount += abortedCount;
-    }
+    for (const { abortedCount } of reader.feeds.values()) knownCount += abortedCount;
     // A range may end with offsets that have no record.
     for (const { partition, wantedStart, wantedEnd, latest } of bounds) {
       const end = Math.max(wantedStart, Math.min(wantedEnd, latest));
@@ -334,11 +336,6 @@ export class ViewReader<State, Key, Value> {
     if (this.states.isPublished) return AS_STORED;
     const max = this.#snapshots.recordsUntilDue;
     return max < ANY_SIZE.max ? { ...ANY_SIZE, max } : ANY_SIZE;
-  }
-
-  #hasMissedTombstones({ feeds }: TopicReader<Key, Value>, partition: number): boolean {
-    const harmlessBelow = this.states.folded.compactedToAtStart.get(partition) ?? 0;
-    return (feeds.get(partition)?.missedTombstonesBelow ?? 0) > harmlessBelow;
   }
 
   #checkSameTopic(): void {

@@ -33,6 +33,7 @@ export {
   foundingLevel,
   refuseBuild,
   STORED_LEVEL,
+  TOMBSTONE_CHECK_LEVEL,
 } from "./core/feature-level.ts";
 export * from "./core/broker-state.ts";
 export { PINNED_SETTINGS, pinnedDefaults } from "./core/deletion-protection.ts";

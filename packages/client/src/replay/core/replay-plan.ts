@@ -16,6 +16,10 @@ export interface ReplayPartition {
   readonly latest: number;
   /** A reader that begins now needs no tombstone below this offset: their records are gone. */
   readonly agreedCleanOffset?: number;
+  /** Offset after the last tombstone that compaction has removed. Absent below feature level 12. */
+  readonly tombstonesRemovedBelow?: number | undefined;
+  /** How far compaction had come when the reader began, perhaps before a restart. */
+  readonly compactedTo?: number | undefined;
   /** Whether compaction runs on it. Other holes, such as those of an import, hide no record. */
   readonly isCompacted?: boolean;
 }

@@ -1,5 +1,10 @@
 import { expect, it } from "vitest";
-import { formatCursor, offsetsOfCursor } from "./topic-cursor.ts";
+import {
+  compactedToOfCursor,
+  formatCursor,
+  offsetsOfCursor,
+  timesOfCursor,
+} from "./topic-cursor.ts";
 
 const topic = (length: number) => ({
   name: "news",
@@ -26,13 +31,25 @@ it("gives its offsets back, and starts added partitions at 0", () => {
   expect(offsetsOfCursor(cursor, topic(5))).toEqual([...OFFSETS, 0]);
 });
 
+it("keeps how far compaction had come, for the partitions of which something was read", () => {
+  const times = { fromMs: 5, toMs: Infinity };
+  const marked = formatCursor(topic(5), [0, 3, 3, 3, undefined], {
+    times,
+    compactedTo: [9, 0, 70],
+  });
+  expect(compactedToOfCursor(marked)).toEqual([undefined, 0, 70, 0, undefined]);
+  expect(timesOfCursor(marked)).toEqual(times);
+  expect(compactedToOfCursor(formatCursor(topic(1), [3], { compactedTo: [] }))).toEqual([0]);
+  expect(compactedToOfCursor(cursor)).toEqual([]);
+});
+
 it("refuses every truncation, every changed character and what is no cursor", () => {
   const damaged = cursor.split("").flatMap((old, at) => {
     const head = cursor.slice(0, at);
     return [head, head + (old === "7" ? "8" : "7") + cursor.slice(at + 1)];
   });
   const impossible = [-1, 2 ** 53, Number.NaN].map((offset) => formatCursor(topic(1), [offset]));
-  for (const bad of [...damaged, ...impossible, `${cursor}\n`, ".".repeat(200_000), 7, [cursor]]) {
+  for (const bad of [...damaged, ...impossible, `${cursor}\n`, ".".repeat(300_000), 7, [cursor]]) {
     expect(() => offsetsOfCursor(bad, topic(4))).toThrow(refusal("cursor-malformed"));
   }
 });

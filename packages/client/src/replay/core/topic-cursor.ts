@@ -1,6 +1,8 @@
 // A cursor is "c1.TOPIC.OFFSET.OFFSET….CHECKSUM", with numbers in base 36. TOPIC is a hash of the
 // topic's origin. Applications store cursors, so those that have a hash of its id stay readable.
-// A replay by time writes "TOPIC_FROM_TO".
+// A replay by time writes "TOPIC_FROM_TO". From feature level 12 on there is a fourth field, which
+// 0.11.0 ignores: "TOPIC_FROM_TO_OFFSET-OFFSET…" has how far compaction had come when the reader
+// began. Its zeros are left out.
 import { CodedError, encodeUtf8, isoTextOf, SUBCODE, type TimeRange } from "@stratalog/base";
 import { murmur2 } from "@stratalog/record-batch";
 import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
@@ -8,19 +10,42 @@ import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
 /** The next offset to read, by partition number; undefined for a partition that was left out. */
 export type CursorOffsets = readonly (number | undefined)[];
 
+/** What a cursor remembers besides its offsets. */
+interface CursorContext {
+  readonly times?: TimeRange | undefined;
+  /** By partition, how far compaction had come when the reader began. */
+  readonly compactedTo?: CursorOffsets | undefined;
+}
+
 const VERSION = "c1";
 /** Enough for 10,000 partitions with the largest offsets. */
-const LENGTH_MAX = 128 * 1024;
+const LENGTH_MAX = 256 * 1024;
 
 /** Writes a position in a topic as a string that needs no escaping in a header, URL or shell. */
 export function formatCursor(
   { origin }: Pick<KnownTopic, "origin">,
   offsets: CursorOffsets,
-  times?: TimeRange,
+  { times, compactedTo }: CursorContext = {},
 ): string {
-  const limits = times === undefined ? [] : [times.fromMs, times.toMs];
+  if (times === undefined && compactedTo === undefined) return joinCursor(hashOf(origin), offsets);
+  const limits = [times?.fromMs ?? -Infinity, times?.toMs ?? Infinity];
   const fields = limits.map((timeMs) => (Number.isFinite(timeMs) ? timeMs.toString(36) : ""));
+  if (compactedTo !== undefined) {
+    const needed = compactedTo.slice(0, compactedTo.findLastIndex(Boolean) + 1);
+    fields.push(needed.map((offset) => (offset ? offset.toString(36) : "")).join("-") || "0");
+  }
   return joinCursor([hashOf(origin), ...fields].join("_"), offsets);
+}
+
+/**
+ * By partition, how far compaction had come when the reader of a cursor began. It is undefined
+ * where that reader has read nothing, and everywhere in a cursor from before feature level 12.
+ */
+export function compactedToOfCursor(cursor: unknown): CursorOffsets {
+  const { subject, offsets } = parseCursor(cursor);
+  const fields = subject.split("_")[3]?.split("-");
+  if (fields === undefined) return [];
+  return offsets.map((offset, at) => (offset ? Number.parseInt(fields[at] || "0", 36) : undefined));
 }
 
 /** The times that the replay of a cursor has selected. An open side is infinite. */
@@ -85,7 +110,7 @@ export function cursorOutOfRange(
 }
 
 /**
- * `subject` is the topic with the times. Throws INVALID_REQUEST for anything that `formatCursor`
+ * `subject` is the topic with the context. Throws INVALID_REQUEST for anything that `formatCursor`
  * cannot have written.
  */
 export function parseCursor(cursor: unknown): { subject: string; offsets: CursorOffsets } {

@@ -75,6 +75,8 @@ export interface StoredOffset {
   readonly topic: string;
   readonly offset: number;
   readonly leaderEpoch?: number;
+  /** How far compaction had come when the group began to read the partition. */
+  readonly compactedTo?: number;
   readonly metadata: string;
   readonly committedMs: number;
 }

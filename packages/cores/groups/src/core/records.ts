@@ -29,6 +29,7 @@ const offsetShape = shape.exact({
   partition,
   offset: shape.integer(),
   leaderEpoch: shape.optional(epoch),
+  compactedTo: shape.optional(shape.integer(0)),
   metadata: shape.text,
   committedMs: shape.integer(0),
 });

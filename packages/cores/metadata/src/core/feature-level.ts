@@ -38,6 +38,12 @@ const RELEASES: readonly string[] = ["0.11.0", "0.12.0"];
 /** From here on topics and queues store the earlier values of their settings. */
 export const SETTING_HISTORY_LEVEL = 12;
 
+/**
+ * From here on every broker keeps tombstones for 30 days by default. So groups and cursors store
+ * how far compaction had come when they began, and stop when they have missed a tombstone.
+ */
+export const TOMBSTONE_CHECK_LEVEL = 12;
+
 /** The levels at which this build serves clients. It migrates a cluster that is below them. */
 export const BUILD_FEATURE_LEVELS: FeatureLevels = {
   min: BASE_LEVEL,

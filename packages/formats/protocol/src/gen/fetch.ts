@@ -305,6 +305,11 @@ export interface ConsumePush {
    * covers the offsets. A reader that verifies it need not verify the batches.
    */
   readonly blocksCrc?: number;
+  /**
+   * As in OffsetAnswer. Absent below feature level 12, where brokers may keep tombstones for only
+   * a day, so that a reader which stopped at missed ones would not survive a weekend.
+   */
+  readonly agreedCleanOffset?: number;
 }
 
 /** The oldest open transaction of a partition, which readers wait for. */
@@ -483,6 +488,8 @@ export interface OffsetAnswer {
   readonly deletedTimes: readonly number[];
   /** For earliest: deleted_times covers all offsets below the answer. */
   readonly knowsDeletedTimes: boolean;
+  /** As in ConsumePush. Absent below feature level 12. */
+  readonly tombstonesRemovedBelow?: number;
 }
 
 /** The index of keys and message ids at the leader of a partition. */

@@ -215,6 +215,13 @@ export interface PartitionOffset {
    * otherwise records are skipped. Ignored in requests.
    */
   readonly fromFirst: boolean;
+  /**
+   * The agreed_clean_offset of ConsumePush when the group began to read the partition. The next
+   * reader has missed a deletion if tombstones_removed_below exceeds both this and the offset.
+   * Without it, that reader begins anew. Stored from feature level 12 on, and returned only by a
+   * FetchOffsets that names the partition.
+   */
+  readonly compactedTo?: number;
 }
 
 /** One message of the coordinator. */

@@ -86,7 +86,7 @@ export class Reader {
   get bounds(): PartitionBounds {
     const { highWatermark, stableOffset, startOffset: logStartOffset, replication } = this.#state;
     const { oldestOpen } = this.#transactions;
-    const { tombstonesRemovedBelow } = this.#state.log;
+    const { tombstonesRemovedBelow, agreedCleanOffset } = this.#state.log;
     const leaderEpoch = replication.term;
     const last = this.#bounds;
     const isCurrent =
@@ -95,7 +95,8 @@ export class Reader {
       last.oldestOpen === oldestOpen &&
       last.logStartOffset === logStartOffset &&
       last.leaderEpoch === leaderEpoch &&
-      last.tombstonesRemovedBelow === tombstonesRemovedBelow;
+      last.tombstonesRemovedBelow === tombstonesRemovedBelow &&
+      last.agreedCleanOffset === agreedCleanOffset;
     if (isCurrent) return last;
     this.#bounds = {
       highWatermark,
@@ -104,6 +105,7 @@ export class Reader {
       logStartOffset,
       leaderEpoch,
       tombstonesRemovedBelow,
+      agreedCleanOffset,
     };
     return this.#bounds;
   }
@@ -345,6 +347,7 @@ export class Reader {
       leaderEpoch: replication.term,
       recordEpoch: log.epochOf(found.offset),
       agreedCleanOffset: log.agreedCleanOffset,
+      tombstonesRemovedBelow: log.tombstonesRemovedBelow,
       ...found,
     };
   }

@@ -153,6 +153,8 @@ export interface PartitionBounds {
   readonly leaderEpoch: number;
   /** Offset after the last tombstone that compaction has removed. */
   readonly tombstonesRemovedBelow?: number | undefined;
+  /** No replica has a record that a later one below this offset supersedes. */
+  readonly agreedCleanOffset?: number | undefined;
 }
 
 /** A transaction that is open in a partition. */
@@ -197,7 +199,9 @@ export interface TimeTarget {
 }
 
 /** The answer for "earliest" also tells of the deleted records. */
-export interface ListedOffset extends Partial<DeletedRecords> {
+export interface ListedOffset
+  extends Partial<DeletedRecords>,
+    Pick<PartitionBounds, "tombstonesRemovedBelow" | "agreedCleanOffset"> {
   readonly offset: number;
   readonly timestampMs?: number;
   readonly stableOffset: number;
@@ -205,8 +209,6 @@ export interface ListedOffset extends Partial<DeletedRecords> {
   readonly leaderEpoch: number;
   /** The leader epoch of the record at `offset`; at the log's end, that of the last entry. */
   readonly recordEpoch: number;
-  /** No replica has a record that a later one below this offset supersedes. */
-  readonly agreedCleanOffset?: number | undefined;
 }
 
 /** Deletes the records below an offset; "end": all that are committed. */

@@ -32,7 +32,9 @@ export function progressInState(state: GroupsState) {
       topicId,
       partitionCount,
     }));
-    return { groupId, assignor, begun, offsets: offsetFields(group) };
+    // A restored log cannot tell which tombstones it has lost, so its groups begin anew.
+    const offsets = offsetFields(group).map(({ compactedTo: _, ...kept }) => kept);
+    return { groupId, assignor, begun, offsets };
   });
 }
 

@@ -46,13 +46,13 @@ export interface LeaderContext {
 export function groupsMachine(
   name: string,
   topics: TopicsView,
-  members: Pick<GroupContext, "canTell" | "isClosing">,
+  questions: Omit<GroupContext, "nowMs" | "topics">,
 ): GroupsDefinition {
   return {
     name,
     initialState: emptyGroups,
     handle: (state, command, { nowMs }) =>
-      handleGroupCommand(state, command, { nowMs, topics, ...members }),
+      handleGroupCommand(state, command, { nowMs, topics, ...questions }),
     replay: replayGroups,
     ...groupsFormat,
   };

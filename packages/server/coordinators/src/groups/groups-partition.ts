@@ -15,7 +15,7 @@ import type {
   TopicsFollowed,
   TopicsView,
 } from "@stratalog/groups";
-import { type MetadataImage, storedTopicChanges } from "@stratalog/metadata";
+import { type MetadataImage, storedTopicChanges, TOMBSTONE_CHECK_LEVEL } from "@stratalog/metadata";
 import type { AskCoordinator, TransactionStatus } from "@stratalog/transactions";
 import { leaderKnownTo } from "../host/coordinator-host.ts";
 import type {
@@ -149,6 +149,7 @@ export class GroupsPartition implements CoordinatorReplica {
     const definition = groupsMachine(`coordinator ${partition}`, topicsView(view), {
       canTell: (groupId, memberId) => streaming.has(memberKey(groupId, memberId)),
       isClosing: (groupId, memberId) => streaming.isClosing(memberKey(groupId, memberId)),
+      storesCompactedTo: () => view.image.featureLevel >= TOMBSTONE_CHECK_LEVEL,
     });
     const machine = await opening.openMachine(definition);
     const ask: AskCoordinator = (producerId, joiner) =>

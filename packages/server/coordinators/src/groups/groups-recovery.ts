@@ -51,7 +51,7 @@ export function rewound(
   const limitOf = (one: OffsetFields): number => endOf(one.topicId, one.partition) ?? Infinity;
   const isBeyond = (one: OffsetFields): boolean => one.offset > limitOf(one);
   const setBack = (one: OffsetFields): OffsetFields => {
-    const { leaderEpoch: _, ...rest } = one;
+    const { leaderEpoch: _epoch, compactedTo: _compactedTo, ...rest } = one;
     return isBeyond(one) ? { ...rest, offset: limitOf(one) } : one;
   };
   const offsets = offsetFields(group).filter(isBeyond).map(setBack);

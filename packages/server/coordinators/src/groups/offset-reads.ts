@@ -121,12 +121,13 @@ function offsetOf(
   const committed = group.offsets.get(toPartitionKey(topicId, partition));
   const fromFirst = isReadFromFirst(group, topicId, partition);
   if (committed === undefined) return { ...nothing, fromFirst };
-  const { offset, leaderEpoch, metadata } = committed;
+  const { offset, leaderEpoch, compactedTo, metadata } = committed;
   return {
     topic,
     partition,
     offset,
     ...(offset < 0 ? { fromFirst } : {}),
+    ...(compactedTo === undefined ? {} : { compactedTo }),
     ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
     metadata,
   };

@@ -4,6 +4,8 @@ export interface GroupOffset {
   readonly partition: number;
   readonly offset: number;
   readonly leaderEpoch?: number;
+  /** How far compaction had come when the group began to read the partition. */
+  readonly compactedTo?: number;
   readonly metadata: string;
   /**
    * With offset −1: the partition was added after the group began to read the topic, so the group

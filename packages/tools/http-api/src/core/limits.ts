@@ -19,7 +19,7 @@ export const GATEWAY_LIMITS = {
   recordHeaderCount: 65_530,
   /** A page ends with the record that takes it to this size. */
   pageBytes: MIB,
-  /** The partitions of a stream. Even the longest cursor for that many fits into `headerBytes`. */
+  /** The partitions of a stream. With billions of records each, its cursor fits `headerBytes`. */
   streamPartitionCount: 2_048,
   /** A wait, a read or a write. Many proxies give up after 30 s. */
   waitMs: 25_000,

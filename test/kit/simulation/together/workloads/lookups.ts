@@ -118,6 +118,8 @@ async function unlessDeleted<T>({ topic }: Written, reading: Promise<T>): Promis
   } catch (error) {
     const isOutOfRange = CodedError.is(error) && error.code === "OFFSET_OUT_OF_RANGE";
     if (isOutOfRange && topic.has("retention")) return undefined;
+    if (isOutOfRange && topic.has("compaction") && error.message.includes("tombstones"))
+      return undefined;
     throw error;
   }
 }

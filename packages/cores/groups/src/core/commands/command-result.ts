@@ -7,6 +7,8 @@ export interface GroupContext {
   /** The leader's wall clock, milliseconds since 1970. */
   readonly nowMs: number;
   readonly topics: TopicsView;
+  /** Whether every broker can read an offset's `compactedTo`. Otherwise a commit loses that. */
+  readonly storesCompactedTo?: () => boolean;
   /**
    * Whether the member gets every new assignment pushed. Any other member keeps its assignment
    * until it asks, because it must not be made to give up what it never heard of. Default: all.

@@ -36,6 +36,8 @@ export interface OffsetToCommit {
   readonly partition: number;
   readonly offset: number;
   readonly leaderEpoch?: number;
+  /** How far compaction had come when the group began to read the partition. */
+  readonly compactedTo?: number;
   readonly metadata: string;
 }
 
@@ -83,7 +85,7 @@ export function handleCommitOffsets(
   const ownTopic = ownTopicFinder(group, command);
   let mayBeDeleted: ReturnType<typeof deletedPartitionMatcher> | undefined;
   const resolved: OffsetFields[] = [];
-  for (const { partition, ...one } of offsets) {
+  for (const { partition, compactedTo, ...one } of offsets) {
     const named = context.topics.byName(one.topic);
     // A member means the topic that it was assigned, even when a newer topic has the same name.
     const isNamed = owns(group, command, named, partition);
@@ -102,7 +104,9 @@ export function handleCommitOffsets(
       const place = { topic: one.topic, partition };
       return refuse("UNKNOWN_TOPIC_OR_PARTITION", message, place);
     }
-    resolved.push({ topicId: topic.topicId, partition, ...one, committedMs: context.nowMs });
+    const fields = { topicId: topic.topicId, partition, ...one, committedMs: context.nowMs };
+    const isStored = compactedTo !== undefined && context.storesCompactedTo?.() === true;
+    resolved.push(isStored ? { ...fields, compactedTo } : fields);
   }
   const refusal =
     refuseCommitter(state, command, resolved, context) ??

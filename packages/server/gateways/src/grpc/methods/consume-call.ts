@@ -1,4 +1,5 @@
 import { afterPeriod, CodedError, type Timer } from "@stratalog/base";
+import { TOMBSTONE_CHECK_LEVEL } from "@stratalog/metadata";
 import {
   type ConsumeCredit,
   type ConsumeOpen,
@@ -155,6 +156,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     }
     const { batches, nextOffset, abortedCount, bounds, readReplica, partitionCount } = push;
     const openTransaction = bounds.oldestOpen;
+    const { featureLevel } = this.#environment.services.metadata.image;
     return {
       subscription,
       generation,
@@ -168,6 +170,8 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
       readReplica,
       partitionCount,
       ...bounds,
+      agreedCleanOffset:
+        featureLevel >= TOMBSTONE_CHECK_LEVEL ? bounds.agreedCleanOffset : undefined,
     };
   }
 }

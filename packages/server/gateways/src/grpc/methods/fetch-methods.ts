@@ -1,3 +1,4 @@
+import { TOMBSTONE_CHECK_LEVEL } from "@stratalog/metadata";
 import type { FetchResult, OffsetTarget } from "@stratalog/partition";
 import {
   checkCount,
@@ -119,7 +120,16 @@ function answerOf(environment: MethodEnvironment, answer: OffsetAnswer): Input<W
   const { compaction, sizeBytes, abortedTransactionCount } = answer.status;
   const { listed, oldestOpen: openTransaction, index } = answer;
   const archive = archiveToWire(answer.status);
-  const found = { ...listed, openTransaction, abortedTransactionCount, index, archive };
+  const { featureLevel } = environment.services.metadata.image;
+  const found = {
+    ...listed,
+    openTransaction,
+    abortedTransactionCount,
+    index,
+    archive,
+    tombstonesRemovedBelow:
+      featureLevel >= TOMBSTONE_CHECK_LEVEL ? listed.tombstonesRemovedBelow : undefined,
+  };
   if (compaction === undefined) return found;
   const { progress, ...figures } = compaction;
   const progressPercent = progress === undefined ? undefined : Math.floor(100 * progress);

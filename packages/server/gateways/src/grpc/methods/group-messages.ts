@@ -134,7 +134,7 @@ export function offsetsFromWire(list: readonly WireOffset[]): readonly GroupOffs
   checkCount(list, { name: "offsets", min: 0, max: OFFSETS_MAX });
   const seen = new Set<string>();
   return list.map((wire) => {
-    const { topic, partition, metadata } = wire;
+    const { topic, partition, metadata, compactedTo } = wire;
     checkBytes(topic, NAME_BYTES_MAX, "topic");
     checkBytes(metadata, OFFSET_METADATA_BYTES_MAX, "metadata");
     const place = `${topic}/${partition}`;
@@ -146,6 +146,9 @@ export function offsetsFromWire(list: readonly WireOffset[]): readonly GroupOffs
       partition,
       offset: offsetFromWire(wire.offset, "offset"),
       ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
+      ...(compactedTo !== undefined && {
+        compactedTo: offsetFromWire(compactedTo, "compacted_to"),
+      }),
       metadata,
     };
   });
