@@ -88,6 +88,18 @@ it("finishes a job once although its value is too large or cannot be serialized"
   expect(logged.join()).toContain("job 0/0 of queue bad is done, but lost its result");
 });
 
+it.each([
+  ["buffer", Buffer.from("pdf")],
+  ["array", new Uint8Array([1, 2])],
+  ["empty", new Uint8Array()],
+])("names the serde for bytes, instead of returning them as JSON: %s", async (name, returned) => {
+  await using typed = await newQueue(name);
+  await using queue = log.queue({ name });
+  const job = await typed.add({ value: 0 });
+  await queue.work({ handler: () => returned });
+  await expect(queue.result(job)).rejects.toMatchObject(missing("result: bytes"));
+});
+
 it("stores and lists more large values than fit into a message", async () => {
   await using adder = await newQueue("large");
   const added = await adder.addBatch(Array.from({ length: 10 }, (_, value) => ({ value })));

@@ -19,7 +19,10 @@ export function doneWith(returned: unknown, serde: Serde<unknown>): Outcome {
 
 function resultOf(returned: unknown, serde: Serde<unknown>): Partial<JobResult> {
   try {
-    const bytes = encodeField(returned, serde, encodeUtf8);
+    const bytes = encodeField(returned, serde, (text) => {
+      refuseBytesAsJson(returned, serde, text);
+      return encodeUtf8(text);
+    });
     if (bytes === null) return { isNull: true };
     if (bytes instanceof Promise) return { problem: "the serde of results must be synchronous" };
     if (bytes.length > RESULT_BYTES_MAX) return { problem: resultTooLarge(bytes.length) };
@@ -29,6 +32,13 @@ function resultOf(returned: unknown, serde: Serde<unknown>): Partial<JobResult> 
     const why = messageOf(error).slice(0, PROBLEM_LENGTH_MAX);
     return { problem: `the value could not be serialized: ${why}` };
   }
+}
+
+/** JSON turns bytes into an object of numbers, which a caller would take for the result. */
+function refuseBytesAsJson(returned: unknown, serde: Serde<unknown>, text: string): void {
+  if (!ArrayBuffer.isView(returned) || mayKeepBytes(serde) || !text.startsWith("{")) return;
+  const advice = "pass `result: bytes` to the queue of the worker and to that of the caller";
+  throw new CodedError("SERDE_FAILED", `bytes do not survive JSON: ${advice}`);
 }
 
 /** What the job has returned. Throws SERDE_FAILED. */
