@@ -199,6 +199,14 @@ describe("a view of a topic with its own retention", () => {
     expect((await live({ store, version: 2 })).get("ann")).toBe(10);
   });
 
+  it("still starts once the retention is removed, until further records are deleted", async () => {
+    await expireFirst();
+    await writer.admin().alterConfig(topic, { reset: ["retention.ms"] });
+    expect((await live()).get("ann")).toBe(10);
+    await writer.admin().deleteRecords(topic, { before: { offset: 2 } });
+    await expect(live()).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
+  });
+
   it("begins again if records expire while it is built", async () => {
     for (let count = 0; count < 20; count++) await send({ bob: "x".repeat(2_000) });
     const { offset } = (await send({ ann: 100 }))[0];

@@ -118,6 +118,19 @@ describe("a store whose first records are gone", () => {
     await removeBefore("accepted", 2);
     await expect(stream.load("ann")).rejects.toMatchObject(REMOVED);
   });
+
+  it.each([
+    ["unlimited", { set: { "retention.ms": "-1" } }],
+    ["reset", { reset: ["retention.ms"] }],
+  ])("goes on when its own retention is %s, until the next loss", async (topic, change) => {
+    await newStore(topic, { config: { "retention.ms": String(365 * DAY_MS) } });
+    const load = () => log.stream({ topic, ...SUM }).load("ann");
+    await removeBefore(topic, 1);
+    await admin.alterConfig(topic, change);
+    expect((await load()).state).toBe(14);
+    await removeBefore(topic, 2);
+    await expect(load()).rejects.toMatchObject(REMOVED);
+  });
 });
 
 describe("a later page", () => {

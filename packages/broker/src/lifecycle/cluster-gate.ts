@@ -147,6 +147,7 @@ export class ClusterGate {
     };
     this.contents = {
       hasRecords: async (...query) => formed().contents.hasRecords(...query),
+      startOffsets: async (...query) => formed().contents.startOffsets(...query),
       sizeBytes: async (...query) => formed().contents.sizeBytes(...query),
     };
     this.stores = storesGate(() => formed().stores);

@@ -11,7 +11,7 @@ import { resolveBounds } from "../replay/replay-ranges.ts";
 import { TopicReader } from "../replay/topic-reader.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
 import { isLastingFailure } from "../states/fold-text.ts";
-import { firstRecordsError, hasOwnRetention, lacksFirstRecords } from "./core/first-records.ts";
+import { firstRecordsError, isLossChosen, lacksFirstRecords } from "./core/first-records.ts";
 import type { MaterializeOptions } from "./materialize-options.ts";
 import { type ViewedTopic, ViewSnapshots } from "./view-snapshots.ts";
 import { type StatesOwner, ViewStates } from "./view-states.ts";
@@ -80,7 +80,7 @@ export class ViewReader<State, Key, Value> {
         const partitions = wanted.filter((partition) => partition < known.leaders.length);
         return partitions.length === 0 ? [] : await this.bounds({ partitions }, signal);
       },
-      hasOwnRetention: () => this.#hasOwnRetention(signal),
+      findLost: (bounds) => this.#findLost(bounds, signal),
       checkBuild: async () => await this.#checkFirstRecords(await this.bounds({}, signal), signal),
     });
     for (const [partition, offset] of positions) folded.positions.set(partition, offset);
@@ -261,16 +261,23 @@ export class ViewReader<State, Key, Value> {
     bounds: readonly ReplayPartition[],
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const lacking = bounds.find(lacksFirstRecords);
-    if (lacking === undefined) return;
-    const isChosen = this.#options.from === "earliest" || (await this.#hasOwnRetention(signal));
+    const lacking = bounds.filter(lacksFirstRecords);
+    const [first] = lacking;
+    if (first === undefined) return;
     // A snapshot that was to be replaced has become the only copy of these records.
-    if (!isChosen || this.#snapshots.isReplacing) throw firstRecordsError(lacking);
+    if (this.#snapshots.isReplacing) throw firstRecordsError(first);
+    if (this.#options.from === "earliest") return;
+    const lost = await this.#findLost(lacking, signal);
+    if (lost !== undefined) throw firstRecordsError(lost);
   }
 
-  async #hasOwnRetention(signal: AbortSignal | undefined): Promise<boolean> {
+  async #findLost(
+    bounds: readonly ReplayPartition[],
+    signal: AbortSignal | undefined,
+  ): Promise<ReplayPartition | undefined> {
     const asking = askForTopic(this.#cluster, this.#options.topic, signal);
-    return hasOwnRetention((await this.#owner.scope.race(asking)).config);
+    const { config } = await this.#owner.scope.race(asking);
+    return bounds.find((each) => !isLossChosen(config, each));
   }
 
   #open(

@@ -59,7 +59,8 @@ export type ViewedTopic = Pick<KnownTopic, "topicId" | "origin">;
 /** Asks the brokers what is left of the view's topic. */
 interface RecordsLookup {
   boundsOf(partitions: readonly number[]): Promise<readonly ReplayPartition[]>;
-  hasOwnRetention(): Promise<boolean>;
+  /** The first of these partitions whose first records are gone, but not by choice. */
+  findLost(bounds: readonly ReplayPartition[]): Promise<ReplayPartition | undefined>;
   /** Rejects if the view cannot be built without a snapshot. */
   checkBuild(): Promise<void>;
 }
@@ -276,7 +277,7 @@ export class ViewSnapshots<State> {
       const matters = fateIf("kept").action !== fateIf("lost").action;
       if (matters) bounds = await records.boundsOf(foldedPartitions(header));
       if (hasFirstRecords(bounds)) return this.#report(fateIf("kept"));
-      return this.#report(fateIf((await records.hasOwnRetention()) ? "expired" : "lost"));
+      return this.#report(fateIf((await records.findLost(bounds)) ? "lost" : "expired"));
     };
     const needsLinks = header.isExactWithLinks && this.#options.state === undefined;
     const hasOtherText = (header.foldChecksum ?? this.#foldChecksum) !== this.#foldChecksum;

@@ -1,3 +1,4 @@
+export { acceptedStartIn } from "./accepted-starts.ts";
 export type { Acks } from "./acks.ts";
 export { assert, present, unreachable } from "./assert.ts";
 export { type Backoff, backoffDelayMs, EQUAL_JITTER, type Jitter, jitteredMs } from "./backoff.ts";

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { acceptedStartIn, CodedError } from "@stratalog/base";
 import type { ReplayPartition } from "../../replay/core/replay-plan.ts";
 
 /** A setting in a topic's description. */
@@ -20,8 +20,20 @@ export function lacksFirstRecords({ earliest, isCompacted }: ReplayPartition): b
  * Whether a topic's own settings ask to delete old records. The brokers' default retention does not
  * count, because that loss was not chosen for this topic.
  */
-export function hasOwnRetention(config: readonly Setting[]): boolean {
+function hasOwnRetention(config: readonly Setting[]): boolean {
   return config.some(({ name, value, source }) => source === "topic" && deletes(name, value));
+}
+
+/**
+ * Whether a partition's first records are gone by choice. When a topic's own retention ends, the
+ * brokers store what it has deleted as an accepted loss.
+ */
+export function isLossChosen(
+  config: readonly Setting[],
+  { partition, earliest }: Pick<ReplayPartition, "partition" | "earliest">,
+): boolean {
+  const accepted = config.find(({ name }) => name === "accepted.start.offsets")?.value ?? "";
+  return hasOwnRetention(config) || earliest <= acceptedStartIn(accepted, partition);
 }
 
 function deletes(setting: string, value: string): boolean {

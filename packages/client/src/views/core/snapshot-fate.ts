@@ -3,7 +3,7 @@ import type { ViewHeader } from "./view-header.ts";
 
 /**
  * What has become of a topic's first records. Unless they are "kept", a snapshot is all that is left
- * of them. They have "expired" if the topic has a retention of its own.
+ * of them. They have "expired" if that was chosen, as by the topic's own retention.
  */
 export type TopicStart = "kept" | "expired" | "lost";
 

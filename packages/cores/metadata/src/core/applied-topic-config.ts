@@ -184,8 +184,8 @@ export const TOPIC_CONFIG = {
     default: "",
     isUnlisted: true,
     meaning:
-      "Set by `strata stream accept-loss`. A topic with a key index serves its entities although " +
-      "the records before these offsets are gone. The setting deletes nothing.",
+      "Streams and views do without the records before these offsets. It deletes nothing, and is " +
+      "set by `strata stream accept-loss`, and when the topic's own retention or compaction ends.",
   },
   "message.id.window.ms": {
     kind: "number",

@@ -1,11 +1,11 @@
 // The rules by which a topic with a key index keeps its events.
-import { type Refusal, refuse } from "@stratalog/base";
+import { acceptedStartIn, type Refusal, refuse } from "@stratalog/base";
 import { type MetadataImage, storedTopic } from "./image.ts";
 import type { MetadataRecord } from "./records.ts";
 import {
   hasCleanupPolicy,
+  keepsEveryRecord,
   queueRetention,
-  resolveTopicConfig,
   type TopicConfigOverrides,
   topicSetting,
   wantsKeyIndex,
@@ -24,24 +24,13 @@ export function inheritedSettings(
   return wantsKeyIndex(own) ? { ...defaults, ...NO_RETENTION } : defaults;
 }
 
-/** Whether a topic has a key index, and no setting of its own that asks to forget old events. */
-function keepsEveryEvent(own: TopicConfigOverrides): boolean {
-  if (!wantsKeyIndex(own) || hasCleanupPolicy(own, "compact")) return false;
-  const { retentionMs, retentionBytes } = resolveTopicConfig(own);
-  // Kafka's tools write the largest number for "no limit".
-  return [retentionMs, retentionBytes].every((max) => max < 0 || max === Number.MAX_SAFE_INTEGER);
-}
-
 /** Whether a partition that begins at `startOffset` may lack events that its readers count on. */
 export function hasLostEvents(
   own: TopicConfigOverrides,
   { partition, startOffset }: { readonly partition: number; readonly startOffset: number },
 ): boolean {
-  if (startOffset === 0 || !keepsEveryEvent(own)) return false;
-  const accepted = new RegExp(`(?:^|,)\\s*${partition}:(\\d+)`).exec(
-    topicSetting(own, ACCEPTED_STARTS),
-  );
-  return startOffset > Number(accepted?.[1] ?? 0);
+  if (startOffset === 0 || !wantsKeyIndex(own) || !keepsEveryRecord(own)) return false;
+  return startOffset > acceptedStartIn(topicSetting(own, ACCEPTED_STARTS), partition);
 }
 
 /**

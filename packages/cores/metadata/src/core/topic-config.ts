@@ -279,3 +279,11 @@ export function resolveTopicConfig(overrides: TopicConfigOverrides): TopicConfig
     isImporting: importing,
   };
 }
+
+/** Whether a topic has no setting of its own that asks to forget old records. */
+export function keepsEveryRecord(own: TopicConfigOverrides): boolean {
+  if (hasCleanupPolicy(own, "compact")) return false;
+  const { retentionMs, retentionBytes } = resolveTopicConfig(own);
+  // Kafka's tools write the largest number for "no limit".
+  return [retentionMs, retentionBytes].every((max) => max < 0 || max === Number.MAX_SAFE_INTEGER);
+}

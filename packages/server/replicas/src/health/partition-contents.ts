@@ -27,6 +27,9 @@ export function partitionContents({
     async sizeBytes(leader, groups, options) {
       return (await SIZE.ask(calls, leader, { groups }, options)).sizeBytes;
     },
+    async startOffsets(leader, groups, options) {
+      return (await BOUNDS.ask(calls, leader, { groups }, options)).starts;
+    },
     // Uses two calls: only one tells who leads, and only the other the starts.
     async hasRecords(leader, groups, options) {
       const request = { groups, producerIds: [] };

@@ -8,6 +8,12 @@ export interface PartitionContents {
     groups: readonly GroupNumber[],
     options: { readonly timeoutMs: number },
   ): Promise<boolean>;
+  /** The first offset of each of the partitions, or 0 if the broker has no replica of it. */
+  startOffsets(
+    leader: BrokerId,
+    groups: readonly GroupNumber[],
+    options: { readonly timeoutMs: number },
+  ): Promise<readonly number[]>;
   /** The plain size of the partitions on their leader's disk, added up. */
   sizeBytes(
     leader: BrokerId,

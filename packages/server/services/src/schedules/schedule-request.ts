@@ -1,5 +1,10 @@
 import { CodedError, encodeUtf8 } from "@stratalog/base";
-import { resolveTopicConfig, SCHEDULE_LIMITS, type TopicImage } from "@stratalog/metadata";
+import {
+  resolveTopicConfig,
+  SCHEDULE_LIMITS,
+  schedulesOf,
+  type TopicImage,
+} from "@stratalog/metadata";
 import {
   scheduledBatch,
   type ScheduledJob,
@@ -16,6 +21,7 @@ import {
   SCHEDULE_NAME_HEADER,
 } from "@stratalog/record-batch";
 import { patternMistake, zoneMistake } from "./cron-mistakes.ts";
+import { jobOfImage } from "./job-image.ts";
 
 /** A schedule to create or replace. It has either `cron` or `everyMs`. */
 export interface ScheduleRequest {
@@ -98,6 +104,25 @@ export function checkScheduledJob(
     resolveTopicConfig(topic.config).maxMessageBytes,
     `max.message.bytes of topic ${topic.name}`,
   );
+}
+
+/** Refuses a lower `max.message.bytes` with which one of a topic's schedules could add no job. */
+export function refuseOversizedSchedules(
+  topic: TopicImage,
+  after: TopicImage["config"],
+  nowMs: number,
+): void {
+  const { maxMessageBytes } = resolveTopicConfig(after);
+  if (maxMessageBytes >= resolveTopicConfig(topic.config).maxMessageBytes) return;
+  for (const { name, job } of schedulesOf(topic).byKey.values()) {
+    const { length } = scheduledBatch({ name, job: jobOfImage(job) }, nowMs, nowMs);
+    if (length <= maxMessageBytes) continue;
+    // The schedule is not named, because the caller may have no right to see it.
+    const message =
+      `topic ${topic.name} has a schedule whose job has ${length} bytes, so max.message.bytes ` +
+      "cannot be lower: make that job smaller first, or delete the schedule";
+    throw new CodedError("INVALID_CONFIG", message, { details: { name: "max.message.bytes" } });
+  }
 }
 
 function checkedCron(pattern: string, timeZone: string, nowMs: number): ScheduleTiming {

@@ -100,6 +100,19 @@ describe("a schedule", () => {
     await expect(set(sized(1_950))).rejects.toMatchObject({ code: "MESSAGE_TOO_LARGE" });
   });
 
+  it("keeps its topic's max.message.bytes from falling below its job", async () => {
+    const { set, services, call } = await openQueue();
+    const limit = (bytes: string) =>
+      services.topicConfig.change(
+        { name: "jobs", set: { "max.message.bytes": bytes }, reset: [] },
+        call,
+      );
+    await set(sized(1_950));
+    await expect(limit("2000")).rejects.toThrow(/has a schedule whose job has 2\d{3} bytes/);
+    await limit("3000");
+    await set(sized(1_950));
+  });
+
   it("is left alone by dry runs", async () => {
     const { set, schedules, call, cluster } = await openQueue();
     await set();

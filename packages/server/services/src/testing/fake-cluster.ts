@@ -247,6 +247,10 @@ export class FakeCluster
     return Promise.resolve(asked.some(({ replica }) => replica.highWatermark > 0));
   }
 
+  startOffsets(_leader: BrokerId, groups: readonly GroupNumber[]): Promise<readonly number[]> {
+    return Promise.resolve(groups.map(() => 0));
+  }
+
   sizeBytes(): Promise<number> {
     return Promise.resolve(0);
   }

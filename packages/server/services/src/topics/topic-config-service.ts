@@ -1,6 +1,8 @@
 import { type Clock, CodedError, type Timers, type Random } from "@stratalog/base";
 import {
+  ACCEPTED_STARTS,
   ALL_TOPIC_SETTINGS,
+  checkTopicSetting,
   checkTopicSettingName,
   compactsEvents,
   KAFKA_TOPIC_SETTINGS,
@@ -18,6 +20,8 @@ import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
 import type { PartitionContents } from "../ports/partition-contents.ts";
+import { refuseOversizedSchedules } from "../schedules/schedule-request.ts";
+import { acceptedLosses } from "./accepted-losses.ts";
 import { existingTopic } from "./partition-finder.ts";
 import { topicHasRecords } from "./topic-has-records.ts";
 import type { TopicRefusals } from "./topic-refusals.ts";
@@ -168,16 +172,18 @@ export class TopicConfigService {
     );
   }
 
-  async #change(change: TopicConfigChange, call: Call): Promise<void> {
+  async #change(wanted: TopicConfigChange, call: Call): Promise<void> {
     const { access, audit, metadata, controller, timers } = this.#options;
     checkFormed(metadata);
-    const { name, set, reset, isDryRun = false } = change;
-    if (!this.#isWritersClaim(change, call)) access.demand(call.principal, "alterTopic", name);
-    checkSettingSizes(set);
-    const both = reset.find((setting) => Object.hasOwn(set, setting));
+    const { name, reset, isDryRun = false } = wanted;
+    if (!this.#isWritersClaim(wanted, call)) access.demand(call.principal, "alterTopic", name);
+    checkSettingSizes(wanted.set);
+    const both = reset.find((setting) => Object.hasOwn(wanted.set, setting));
     if (both !== undefined) {
       throw new CodedError("INVALID_REQUEST", `${both} is both set and reset`);
     }
+    const set = { ...wanted.set, ...(await this.#protectServices(wanted, call)) };
+    const change = { ...wanted, set };
     const command = { ...changeCommand(change, this.#options), ...change.conditions };
     await this.#refuseCompactedEvents(command, call);
     if (isDryRun) return void dryRun(this.#options, command);
@@ -198,6 +204,20 @@ export class TopicConfigService {
     );
   }
 
+  /** Refuses a change that would stop a schedule, and returns the settings that readers need. */
+  async #protectServices(change: TopicConfigChange, call: Call): Promise<TopicConfigOverrides> {
+    const { metadata, clock } = this.#options;
+    const topic = topicByName(metadata.image, change.name);
+    // The controller refuses an unknown topic and a value that is not valid.
+    const isValid = Object.entries(change.set).every((each) => !checkTopicSetting(...each));
+    if (topic === undefined || !isValid) return {};
+    const after = configAfter(topic.config, change);
+    refuseOversizedSchedules(topic, after, clock.wallMs());
+    const isNamed = Object.hasOwn(change.set, ACCEPTED_STARTS);
+    if (isNamed || change.reset.includes(ACCEPTED_STARTS)) return {};
+    return await acceptedLosses(this.#options, topic, after, call.timeoutMs * ANSWER_SHARE);
+  }
+
   /** The controller does not know whether a topic has records, so this broker asks the leaders. */
   async #refuseCompactedEvents(
     command: ReturnType<typeof changeCommand>,
@@ -206,8 +226,7 @@ export class TopicConfigService {
     const { metadata, clock } = this.#options;
     const topic = topicByName(metadata.image, command.name);
     if (topic === undefined) return;
-    const kept = Object.entries(topic.config).filter(([name]) => !command.reset.includes(name));
-    if (!compactsEvents(topic.config, { ...Object.fromEntries(kept), ...command.set })) return;
+    if (!compactsEvents(topic.config, configAfter(topic.config, command))) return;
     // The controller's refusals come first, because they hold for an empty topic too.
     dryRun(this.#options, command);
     const deadlineMs = clock.monotonicMs() + call.timeoutMs * ANSWER_SHARE;
@@ -226,6 +245,14 @@ export function changeCommand(
 ) {
   const pinned = pinnedDefaults(set, defaults.config, topicByName(metadata.image, name)?.config);
   return { type: "alter-topic-config", name, set, reset, ...(pinned && { pinned }) } as const;
+}
+
+function configAfter(
+  config: TopicConfigOverrides,
+  { set, reset }: Pick<TopicConfigChange, "set" | "reset">,
+): TopicConfigOverrides {
+  const kept = Object.entries(config).filter(([name]) => !reset.includes(name));
+  return { ...Object.fromEntries(kept), ...set };
 }
 
 function settingChanges(
