@@ -1,8 +1,9 @@
 // A snapshot names the source text of its fold. Another text may be a correction or only the work
 // of a bundler, so its states are folded again, and the snapshot is used only if that cannot be done.
-import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { encodeUtf8 } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
 import { isTemporary } from "../connection/retry-until.ts";
+import { isInterruption } from "../runtime/loop-end.ts";
 
 /** The checksum of the source text of those parts of a fold that are functions. */
 export function foldChecksum(...parts: readonly unknown[]): number {
@@ -12,6 +13,5 @@ export function foldChecksum(...parts: readonly unknown[]): number {
 
 /** Whether a fold from the start would fail again, as at a record that its serde no longer reads. */
 export function isLastingFailure(error: unknown): boolean {
-  if (!CodedError.is(error)) return true;
-  return !isTemporary(error) && error.code !== "ABORTED" && error.code !== "CLOSED";
+  return !isTemporary(error) && !isInterruption(error);
 }
