@@ -8,6 +8,7 @@ import {
   messageOf,
   sleep,
 } from "@stratalog/base";
+import { groupStates, serveGroupStates } from "@stratalog/coordinators";
 import {
   type ControllerGroup,
   type ControllerNode,
@@ -258,6 +259,7 @@ class RunningBroker implements Broker {
     await replicas.start();
     const { view: metadata, client } = node;
     const contents = partitionContents(localBrokerOf({ ...deps, controller }));
+    serveGroupStates(peers.hub.calls, hosted.coordinator);
     this.#gate.open({ metadata, controller: client, upgrade, contents, ...hosted });
     this.#status.watch(() => hosted.health.unreadyReasons());
     this.#status.watchCatchUp(() => hosted.health.catchUpReasons());
@@ -465,6 +467,7 @@ class RunningBroker implements Broker {
       access,
       leaders: this.#leaders,
       metrics: this.#metrics,
+      groupStates: groupStates(peers.hub.calls),
       httpPort,
       relayTunnels: peers.relayTunnels,
     });

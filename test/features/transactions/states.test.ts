@@ -1,7 +1,7 @@
 // The states of `consumer.transform`: no habit of a handler or an operator makes one wrong.
 import { setTimeout as sleep } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
-import { json, partitionOfKey, type Stratalog, string } from "@stratalog/client";
+import { json, type Stratalog, string } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
@@ -242,7 +242,13 @@ describe("a transform with states stops, and says how to rebuild,", () => {
     [
       "partitions were added",
       "keys have moved.*--repartition",
-      ({ topic }) => admin().addPartitions(topic, 2),
+      // The brokers refuse this from feature level 12 on, unless the offsets hide the states.
+      async ({ topic }) => {
+        const offsets = await offsetsOf(topic);
+        await admin().deleteGroup(topic);
+        await admin().addPartitions(topic, 2);
+        await admin().commitOffsets(topic, offsets);
+      },
     ],
     [
       "its states were deleted",
@@ -308,21 +314,6 @@ describe("a transform with states stops, and says how to rebuild,", () => {
     await expect(meter.run({}, { group: "other" })).rejects.toThrow(
       `belong to group ${meter.topic}`,
     );
-  });
-
-  it("before it commits a record that came after more partitions", async () => {
-    const meter = await newMeter(2);
-    await meter.send("ann", 1);
-    await using instance = meter.start();
-    await expect.poll(() => meter.stored().catch(() => ({}))).toEqual({ "ann.n": 1 });
-    await admin().addPartitions(meter.topic, 3);
-    // This key is in partition 0 of two and of three, so only the count shows the change.
-    const key = Array.from({ length: 100 }, (_, at) => `k${at}`).find(
-      (each) => partitionOfKey(Buffer.from(each), 6) === 0,
-    );
-    await meter.send(key, 1);
-    await expect(instance.running).rejects.toThrow("keys have moved");
-    expect(await meter.stored()).toEqual({ "ann.n": 1 });
   });
 
   it("after a seek", async () => {

@@ -11,6 +11,7 @@ import type { ClientListener, TopicConfigOverrides } from "@stratalog/metadata";
 import {
   type BatchRecoder,
   createServices,
+  type GroupStates,
   type Leaders,
   type Services,
 } from "@stratalog/services";
@@ -45,6 +46,7 @@ export interface ClientPortDependencies {
   readonly cluster: ClusterGate;
   readonly access: BrokerAccess;
   readonly leaders: Leaders;
+  readonly groupStates: GroupStates;
   readonly metrics: BrokerMetrics;
   readonly httpPort: number;
   readonly relayTunnels: RelayTunnels | undefined;
@@ -194,6 +196,7 @@ function servicesOf(deps: ClientPortDependencies, recoder: BatchRecoder): Servic
     erasures: cluster.erasures,
     backups: cluster.backups,
     contents: cluster.contents,
+    groupStates: deps.groupStates,
     stores: cluster.stores,
     queueLeaders: cluster.queueLeaders,
     queueActivity: cluster.queueActivity,

@@ -48,9 +48,10 @@ export function addReplayCommand(program: Command, context: CliContext): void {
       ).conflicts("to"),
     )
     .addOption(
-      new Option("--order-by <order>", "time merges the partitions by their timestamps")
-        .choices(["partition", "time"])
-        .default("partition"),
+      new Option(
+        "--order-by <order>",
+        "time merges the partitions by their timestamps (default: time if the topic has grown)",
+      ).choices(["partition", "time"]),
     )
     .option("--print-cursor", "at the end, print a cursor to standard error, for a later --from")
     .option("--partition <number>", "only this partition", wholeNumber(0, 9999))

@@ -24,7 +24,7 @@ export interface ReplayCommandOptions extends ConnectionOptions {
   readonly from: string;
   readonly to: string;
   readonly follow?: boolean;
-  readonly orderBy: "partition" | "time";
+  readonly orderBy?: "partition" | "time";
   readonly printCursor?: boolean;
   readonly partition?: number;
   readonly key?: readonly string[];

@@ -153,8 +153,9 @@ function addAddPartitions(topic: Command, context: CliContext): void {
 Examples:
   strata topic add-partitions orders --total 24
 
-A topic with records cannot grow if it has compaction, deduplication or an ordered queue. Copy it to
-a new topic with "strata produce --repartition" instead.`,
+A topic with records cannot grow if it has compaction, deduplication or an ordered queue, or while a
+transform keeps states of it. Copy it to a new topic with "strata produce --repartition" instead.
+Once it has grown, it can no longer be compacted.`,
     )
     .action(
       async (

@@ -70,6 +70,10 @@ export class TopicReader<Key, Value> {
   #checkedMs = -Infinity;
   /** Whether a push has arrived since the last look for new partitions. */
   #hasNews = false;
+  /** The highest number of partitions that a push has named. */
+  #pushedCount = 0;
+  /** Whether the present queue merges the partitions by time. */
+  #isByTime = false;
   #topic: KnownTopic | undefined;
   #starting: Promise<Start<Key, Value>> | undefined;
   #fetchScope: Scope | undefined;
@@ -142,8 +146,8 @@ export class TopicReader<Key, Value> {
     try {
       this.check();
       this.#finishBatch();
-      if (this.#hasNews && queue === this.#live) this.#addNewPartitions(queue);
-      return (this.#current = this.#take(queue, size));
+      const ready = this.#hasNews && queue === this.#live ? this.#followGrowth(queue, size) : queue;
+      return (this.#current = ready && this.#take(ready, size));
     } catch (error) {
       this.#fail(error);
     }
@@ -155,7 +159,8 @@ export class TopicReader<Key, Value> {
       this.#finishBatch();
       // The key index does not tell where a stored batch ends.
       if (indexed === undefined || size.isWhole) {
-        this.#current = await this.#awaitStored((this.#stored ??= this.#fetchStored(ranges)), size);
+        this.#stored ??= this.#fetchStored(ranges, size);
+        this.#current = await this.#awaitStored(this.#stored, size);
       } else {
         this.#current = await indexed.next(size);
         this.checkRecreated();
@@ -175,12 +180,12 @@ export class TopicReader<Key, Value> {
       const found = usesIndex ? await this.nextStored(size) : undefined;
       if (found !== undefined) return found;
       this.#finishBatch();
-      const queue = (this.#live ??= this.#fetchLive(start));
       for (;;) {
-        this.#addNewPartitions(queue);
-        this.#current = this.#take(queue, size);
+        const ready = this.#followGrowth((this.#live ??= this.#fetchLive(start, size)), size);
+        this.#current = ready && this.#take(ready, size);
         if (this.#current !== undefined) return this.#current;
-        if (await this.#staysSilent(queue, LIVE_CHECK_MS)) this.#checkDeleted();
+        const waitMs = ready === undefined ? CHECK_PAUSE_MS : LIVE_CHECK_MS;
+        if (await this.#staysSilent(this.#live, waitMs)) this.#checkDeleted();
       }
     });
   }
@@ -236,8 +241,8 @@ export class TopicReader<Key, Value> {
     return { known, ranges, indexed };
   }
 
-  #fetchStored(ranges: readonly PartitionRange[]): BatchQueue<Key, Value> {
-    const queue = this.#newQueue();
+  #fetchStored(ranges: readonly PartitionRange[], size: BatchSize): BatchQueue<Key, Value> {
+    const queue = this.#newQueue(size);
     for (const { partition, start, end } of ranges) {
       if (start === end) continue;
       this.#ends.set(partition, end);
@@ -246,14 +251,52 @@ export class TopicReader<Key, Value> {
     return queue;
   }
 
-  #fetchLive({ known, ranges }: Start<Key, Value>): BatchQueue<Key, Value> {
-    const queue = this.#newQueue();
+  #fetchLive({ known, ranges }: Start<Key, Value>, size: BatchSize): BatchQueue<Key, Value> {
+    const queue = this.#newQueue(size);
     const homes = known.keyIndex === "ready" ? homesOf(known, this.#options.keys) : undefined;
     for (const { partition, end } of ranges) {
       if (homes?.has(partition) === false) this.#passBatch(partition, end);
       else this.#addFeed(queue, partition);
     }
     return queue;
+  }
+
+  /**
+   * Adds new partitions, and returns the queue to read from. There is none while a push has shown a
+   * growth that the metadata lacks, because the push may have the records of moved keys.
+   */
+  #followGrowth(
+    queue: BatchQueue<Key, Value>,
+    size: BatchSize,
+  ): BatchQueue<Key, Value> | undefined {
+    const { orderBy, partitions } = this.#options;
+    this.#addNewPartitions(queue);
+    if (this.#isByTime || orderBy !== undefined || partitions !== undefined) return queue;
+    if (this.#pushedCount > this.#positions.length) {
+      const nowMs = this.#cluster.environment.clock.monotonicMs();
+      this.#cluster.refreshIfOld(this.#known, nowMs, CHECK_PAUSE_MS);
+      this.#hasNews = true;
+      return undefined;
+    }
+    if (!this.#needsTimeOrder(size)) return queue;
+    const read = [...this.feeds.keys()];
+    this.#live = this.#newQueue(size);
+    for (const partition of read) this.#addFeed(this.#live, partition);
+    return this.#live;
+  }
+
+  /** Only their times tell the order of a key's records once the key has moved. */
+  #needsTimeOrder({ maxWaitMs }: BatchSize): boolean {
+    const { orderBy } = this.#options;
+    if (orderBy !== undefined) return orderBy === "time";
+    const { hasMovedKeys, keyIndex } = this.#known;
+    // An index shows that no key has moved after all, and batches in time order do not fill.
+    return hasMovedKeys && keyIndex !== "ready" && maxWaitMs === 0;
+  }
+
+  get #known(): KnownTopic {
+    const known = this.#cluster.cache.topic(this.#options.topic) ?? this.#topic;
+    return present(known, "the topic of a started reader");
   }
 
   #addNewPartitions(queue: BatchQueue<Key, Value>): void {
@@ -293,18 +336,19 @@ export class TopicReader<Key, Value> {
   }
 
   /** Replaces the previous queue, so that a reader never has two streams to one broker. */
-  #newQueue(): BatchQueue<Key, Value> {
+  #newQueue(size: BatchSize): BatchQueue<Key, Value> {
     const { key, value, uncommitted = false, bufferBytes = BUFFER_BYTES_DEFAULT } = this.#options;
     this.check();
     this.#fetchScope?.close();
     this.feeds.clear();
     this.#ends.clear();
+    this.#isByTime = this.#needsTimeOrder(size);
     this.#fetchScope = new Scope("replay", this.#cluster.environment.timers, this.scope);
     const queue: BatchQueue<Key, Value> = new BatchQueue({
       cluster: this.#cluster,
       scope: this.#fetchScope,
       bufferBytes,
-      order: this.#options.orderBy === "time" ? "time" : "arrival",
+      order: this.#isByTime ? "time" : "arrival",
       serdes: { key, value },
       isUncommitted: uncommitted,
       // One early record that is dated in the future moves a start by time back to that record.
@@ -317,6 +361,7 @@ export class TopicReader<Key, Value> {
         this.#hasNews = true;
         if (feed === undefined) return;
         this.#noteCompactedTo(feed);
+        this.#pushedCount = Math.max(this.#pushedCount, feed.partitionCount ?? 0);
         if (feed.position >= this.#endOf(feed.partition)) queue.fetcher.finish(feed);
       },
       // Records or tombstones were deleted before they were read, which a reader must report.

@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { addPartitions } from "../admin/topic-changes.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { callCoordinator } from "../connection/group-calls.ts";
 import { listOffsets } from "../connection/list-offsets.ts";
@@ -63,8 +64,9 @@ export async function loadCheckedStates(
   if (own === undefined) {
     throw staleStates(wanted, "that topic does not exist (strata topic restore undoes a deletion)");
   }
-  if (own.leaders.length !== partitionCount) {
-    if (await hasUsedStates(cluster, group, signal)) throw staleStates(wanted, GROWN);
+  const differs = own.leaders.length !== partitionCount;
+  if (differs && (await hasUsedStates(cluster, group, signal))) throw staleStates(wanted, GROWN);
+  if (differs && !(await followsInput(cluster, plan, signal))) {
     const message =
       `topic ${topic} cannot keep states: it has ${own.leaders.length} partitions, and the input ` +
       `${partitionCount}. Name a topic that does not exist, which transform then creates`;
@@ -94,6 +96,24 @@ export async function loadCheckedStates(
     await checkStart(cluster, { ...wanted, input, start: Math.max(offset, input.start) }, signal);
   }
   return { table, bases, hasBegun };
+}
+
+/**
+ * An input may grow until the first states are stored, and their topic then grows with it. The
+ * brokers refuse that if it has records. Resolves with whether it has the input's number now.
+ */
+async function followsInput(
+  cluster: Cluster,
+  { name, partitions }: { readonly name: string; readonly partitions: number },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const growing = addPartitions(cluster, { name, partitionCount: partitions }, { signal });
+  await growing.catch((error: unknown) => {
+    // Another partition's load may have been faster.
+    const { code } = CodedError.from(error);
+    if (code !== "INVALID_PARTITIONS" && code !== "ACCESS_DENIED") throw error;
+  });
+  return (await wholeTopic(cluster, name, signal)).leaders.length === partitions;
 }
 
 /** Rejects if new states would lack the first records of an input, unless `from` has said so. */

@@ -31,6 +31,7 @@ export {
   BASE_LEVEL,
   BUILD_FEATURE_LEVELS,
   foundingLevel,
+  MOVED_KEYS_LEVEL,
   refuseBuild,
   STORED_LEVEL,
   TOMBSTONE_CHECK_LEVEL,

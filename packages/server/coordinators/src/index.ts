@@ -1,6 +1,7 @@
 export { type BrokerCoordinators, brokerCoordinators } from "./broker-coordinators.ts";
 export { COORDINATORS } from "./coordinator-kinds.ts";
 export type { GroupCoordinators } from "./groups/group-coordinators.ts";
+export { groupStates, serveGroupStates } from "./groups/group-states.ts";
 export {
   backupOfProgress,
   groupsBackupShape,

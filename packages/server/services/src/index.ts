@@ -30,6 +30,7 @@ export type * from "./ports/elections.ts";
 export type { ClusterMetadata, Controller, GroupLeader, Leaders } from "./ports/cluster.ts";
 export type * from "./ports/group-coordinator.ts";
 export type { GroupOffset } from "./ports/group-offset.ts";
+export type * from "./ports/group-states.ts";
 export type * from "./ports/health.ts";
 export type { Availability } from "./cluster/availability.ts";
 export type * from "./ports/kafka-groups.ts";

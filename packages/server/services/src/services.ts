@@ -27,6 +27,7 @@ import type { LocalBrokerInfo } from "./ports/broker-info.ts";
 import type { ClusterUpgrade } from "./ports/cluster-upgrade.ts";
 import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
 import type { DeletionBackups } from "./ports/deletion-backups.ts";
+import type { GroupStates } from "./ports/group-states.ts";
 import type { PartitionContents } from "./ports/partition-contents.ts";
 import type { Drains } from "./ports/drains.ts";
 import type { PreferredElections } from "./ports/elections.ts";
@@ -81,6 +82,7 @@ export interface ServicesOptions {
   readonly elections: PreferredElections;
   readonly backups: DeletionBackups;
   readonly contents: PartitionContents;
+  readonly groupStates: GroupStates;
   readonly stores: StoreReplacements;
   readonly repairs: Repairs;
   readonly scrub: Scrub;

@@ -23,6 +23,8 @@ export interface KnownTopic {
   readonly keyIndex: "off" | "building" | "ready";
   readonly hasIdWindow: boolean;
   readonly hasErasure: boolean;
+  /** It has got partitions while it had records, so a key's records may be in several. */
+  readonly hasMovedKeys: boolean;
   readonly isRestoring: boolean;
   /** The ids that the topic had before it was restored. */
   readonly formerTopicIds: readonly string[];
@@ -264,6 +266,7 @@ export class MetadataCache {
       keyIndex: KEY_INDEX[topic.keyIndex] ?? "off",
       hasIdWindow: topic.hasIdWindow,
       hasErasure: topic.hasErasure,
+      hasMovedKeys: topic.hasMovedKeys,
       isRestoring: topic.isRestoring,
       formerTopicIds: topic.formerTopicIds,
       snapshotsOf: topic.snapshotsOf || undefined,

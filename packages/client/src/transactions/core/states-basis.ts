@@ -1,9 +1,9 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, STATES_METADATA_PREFIX as PREFIX } from "@stratalog/base";
 import type { Origin } from "../../core/origin.ts";
 
-const PREFIX = "states ";
 const REPARTITION =
-  "copy the input with `strata replay OLD --json | strata produce NEW --json --repartition`";
+  "copy the input with `strata replay OLD --order-by time --json | " +
+  "strata produce NEW --json --repartition`";
 
 /** What the states of a partition were computed from. The metadata of a committed offset has it. */
 export interface StatesBasis {

@@ -44,6 +44,12 @@ export const SETTING_HISTORY_LEVEL = 12;
  */
 export const TOMBSTONE_CHECK_LEVEL = 12;
 
+/**
+ * From here on a topic stores that it has got partitions while it had records, and brokers ask the
+ * coordinators whether a group keeps states of it.
+ */
+export const MOVED_KEYS_LEVEL = 12;
+
 /** The levels at which this build serves clients. It migrates a cluster that is below them. */
 export const BUILD_FEATURE_LEVELS: FeatureLevels = {
   min: BASE_LEVEL,

@@ -100,6 +100,8 @@ export interface TopicImage {
   /** Absent for a topic from before level 12, until a setting changes. */
   readonly settingHistory?: SettingHistory;
   readonly partitions: readonly PartitionImage[];
+  /** Set once it has got partitions while it had records, from level 12 on. */
+  readonly hasMovedKeys?: boolean;
   /** This and the next are absent until the topic's first queue, or a recovery. */
   readonly queues?: readonly QueueImage[];
   readonly nextQueueNumber?: number;

@@ -60,11 +60,13 @@ export const metadataRecordShape = shape.tagged({
     config: textMapShape,
     partitions: shape.list(partitionImageShape),
     createdMs: shape.optional(shape.integer()),
+    hasMovedKeys: shape.optional(shape.flag),
     settingHistory: shape.optional(settingHistoryShape),
   }),
   "partitions-added": shape.exact({
     topicId: topicIdShape,
     partitions: shape.list(partitionImageShape),
+    hasMovedKeys: shape.optional(shape.flag),
   }),
   /** All settings after the change, not a difference. */
   "topic-config-changed": shape.exact({

@@ -152,7 +152,8 @@ function withPartitions(image: MetadataImage, record: RecordOf<"partitions-added
     partitions.every((partition, index) => partition.partition === index),
     () => `partitions of ${topic.name} are dense`,
   );
-  return withTopic(withPartitionCounters(image, record.partitions), topic.topicId, { partitions });
+  const change = { partitions, ...(record.hasMovedKeys === true && { hasMovedKeys: true }) };
+  return withTopic(withPartitionCounters(image, record.partitions), topic.topicId, change);
 }
 
 function withReplicaSet(

@@ -118,6 +118,11 @@ export interface TopicMetadata {
    * once its key is erased in these too.
    */
   readonly snapshotTopics: readonly string[];
+  /**
+   * True once the topic has got partitions while it had records, from feature level 12 on. A key's
+   * records may then be in several partitions, and only their timestamps tell their order.
+   */
+  readonly hasMovedKeys: boolean;
 }
 
 /** The state of a topic's key index. */

@@ -1,5 +1,17 @@
-import { type BrokerId, CodedError, type GroupId, type MemberId } from "@stratalog/base";
-import { describeGroup, type Group, groupStateName, type GroupsState } from "@stratalog/groups";
+import {
+  type BrokerId,
+  CodedError,
+  type GroupId,
+  hasStatesOf,
+  type MemberId,
+} from "@stratalog/base";
+import {
+  describeGroup,
+  type Group,
+  groupStateName,
+  type GroupsState,
+  offsetFields,
+} from "@stratalog/groups";
 import type {
   CommitRequest,
   CoordinatorMessage,
@@ -10,6 +22,7 @@ import type {
   MemberSession,
   NamedPartitions,
   PendingRule,
+  StatesQuery,
 } from "@stratalog/services";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import { classicAsGroup, classicDetails, classicListing } from "./classic-view.ts";
@@ -124,6 +137,24 @@ export class GroupCoordinators implements GroupCoordinator {
       }),
     );
     return lists.flat().toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  }
+
+  /** The groups in these partitions that keep states of a topic. Rejects unless all lead here. */
+  async groupsWithStates(query: StatesQuery): Promise<readonly string[]> {
+    const keepsStates = (group: Group): boolean =>
+      [group, ...group.pending]
+        .flatMap(offsetFields)
+        .some(({ metadata }) => hasStatesOf(metadata, query.topicId));
+    const leading = this.#host.leading();
+    const lists = query.partitions.map(async (partition) => {
+      const replica = leading.get(partition);
+      if (replica === undefined) {
+        throw new CodedError("NOT_COORDINATOR", `partition ${partition} has another coordinator`);
+      }
+      const { groups } = await this.#host.call({ partition }, replica, replica.machine.read());
+      return [...groups.values()].filter(keepsStates).map(({ groupId }) => groupId);
+    });
+    return (await Promise.all(lists)).flat();
   }
 
   /** Concurrent calls get the same object, which is made after the last of them has arrived. */

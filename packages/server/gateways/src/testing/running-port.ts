@@ -97,6 +97,7 @@ export async function fakeServices(
     elections: cluster,
     backups: cluster,
     contents: cluster,
+    groupStates: { findGroups: () => Promise.resolve([]) },
     stores: cluster,
     queueActivity: cluster.queueActivity,
     queueLeaders: cluster,

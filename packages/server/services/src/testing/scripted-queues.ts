@@ -152,6 +152,7 @@ export async function scriptedQueue(partitionCount: number) {
     elections: cluster,
     backups: cluster,
     contents: cluster,
+    groupStates: { findGroups: () => Promise.resolve([]) },
     stores: cluster,
     // The first topic's groups count from 1.
     queueActivity: cluster.queueActivity,

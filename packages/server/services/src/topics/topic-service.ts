@@ -14,11 +14,9 @@ import {
   erasureMsOf,
   idWindowMsOf,
   isProtected,
-  keyBoundFeature,
   type MetadataImage,
   type PartitionImage,
   pinnedDefaults,
-  REPARTITION_ADVICE,
   resolveTopicConfig,
   restorableTopics,
   snapshotOwnerOf,
@@ -42,7 +40,9 @@ import {
 } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
 import type { DeletionBackups } from "../ports/deletion-backups.ts";
+import type { GroupStates } from "../ports/group-states.ts";
 import type { PartitionContents } from "../ports/partition-contents.ts";
+import { checkGrowth } from "./check-growth.ts";
 import { checkUnprotected } from "./check-unprotected.ts";
 import { existingTopic, type PartitionFinder, unknownTopic } from "./partition-finder.ts";
 import {
@@ -51,7 +51,6 @@ import {
   type TopicConfigChange,
   type TopicConfigService,
 } from "./topic-config-service.ts";
-import { topicHasRecords } from "./topic-has-records.ts";
 import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 import { topicSizeBytes } from "./topic-size.ts";
@@ -151,6 +150,7 @@ export interface TopicServiceOptions {
   readonly controller: Controller;
   readonly backups: DeletionBackups;
   readonly contents: PartitionContents;
+  readonly groupStates: GroupStates;
   readonly random: Random;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -368,8 +368,8 @@ export class TopicService {
     access.demand(call.principal, "alterTopic", name);
     const deadlineMs = this.#deadlineMs(call);
     const growth = { name, partitionCount, ...(placement && { placement }) };
-    const command = { type: "add-partitions", ...growth, ...conditions } as const;
-    await this.#refuseMovedKeys(command, deadlineMs);
+    const wanted = { type: "add-partitions", ...growth, ...conditions } as const;
+    const command = await checkGrowth(this.#options, wanted, { ...call, deadlineMs });
     if (isDryRun) {
       const { response, image } = dryRun(this.#options, command);
       const { previousPartitionCount } = response;
@@ -384,22 +384,6 @@ export class TopicService {
     const partitions = topicByName(metadata.image, name)?.partitions ?? [];
     await this.#waitForLeaders(partitions.slice(previousPartitionCount), deadlineMs);
     return { topic: this.#describe(name), previousPartitionCount };
-  }
-
-  /** The controller does not know whether a topic has records, so this broker asks the leaders. */
-  async #refuseMovedKeys(
-    command: Extract<ControllerCommand, { readonly type: "add-partitions" }>,
-    deadlineMs: number,
-  ): Promise<void> {
-    const topic = topicByName(this.#options.metadata.image, command.name);
-    const feature = topic && keyBoundFeature(topic);
-    if (topic === undefined || feature === undefined) return;
-    // The controller's refusals come first, because they hold for an empty topic too.
-    dryRun(this.#options, command);
-    if (!(await topicHasRecords(this.#options, topic, deadlineMs))) return;
-    const message = `topic ${topic.name} has records and ${feature}. ${REPARTITION_ADVICE}`;
-    const details = { partitionCount: topic.partitions.length };
-    throw new CodedError("INVALID_PARTITIONS", message, { details });
   }
 
   /** Sets and resets configuration. A dry run describes the topic as it would be. */

@@ -1,5 +1,6 @@
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
 import { stayingBrokers } from "../broker-state.ts";
+import { MOVED_KEYS_LEVEL } from "../feature-level.ts";
 import type { MetadataImage } from "../image.ts";
 import { REPARTITION_ADVICE } from "../moved-keys.ts";
 import { placePartitions } from "../placement.ts";
@@ -23,6 +24,8 @@ export const addPartitionsShape = shape.object({
   partitionCount: shape.integer(),
   /** For the new partitions only. Absent: the controller chooses the brokers. */
   placement: shape.optional(placementShape),
+  /** The broker has found records in the topic, or could not rule them out. */
+  hasRecords: shape.optional(shape.flag),
 });
 export type AddPartitions = Shaped<typeof addPartitionsShape>;
 
@@ -82,7 +85,9 @@ export function handleAddPartitions(
     firstPartition,
     isPinned: named !== undefined,
   });
-  return accept([{ type: "partitions-added", topicId: topic.topicId, partitions }], {
+  const hasMovedKeys = command.hasRecords === true && image.featureLevel >= MOVED_KEYS_LEVEL;
+  const growth = { topicId: topic.topicId, partitions, ...(hasMovedKeys && { hasMovedKeys }) };
+  return accept([{ type: "partitions-added", ...growth }], {
     previousPartitionCount,
     partitionCount,
   });

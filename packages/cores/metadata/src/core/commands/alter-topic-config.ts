@@ -3,6 +3,7 @@ import { withoutDefaultBackup } from "../archive-topic-config.ts";
 import { inheritedSettings } from "../event-store.ts";
 import { textMapShape } from "../fields.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
+import { refuseCompactionAfterGrowth } from "../moved-keys.ts";
 import {
   hasCleanupPolicy,
   isImporting,
@@ -51,7 +52,11 @@ export function handleAlterTopicConfig(
   const wrong = refuseConfig(given, topic.replicationFactor);
   // A missing key index is explained better by the rules for changes.
   if (wrong !== undefined && wrong.details?.["name"] !== "index.keys") return wrong;
-  const refusal = refuseErasureChange(topic, config) ?? wrong ?? refuseEarlySetting(image, config);
+  const refusal =
+    refuseErasureChange(topic, config) ??
+    wrong ??
+    refuseEarlySetting(image, config) ??
+    refuseCompactionAfterGrowth(topic, config);
   if (refusal !== undefined) return refusal;
   if ((topic.queues?.length ?? 0) > 0 && hasCleanupPolicy(config, "compact")) {
     return refuse(

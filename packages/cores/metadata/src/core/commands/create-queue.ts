@@ -9,6 +9,7 @@ import {
 } from "@stratalog/base";
 import { uuidShape } from "../fields.ts";
 import { type MetadataImage, topicByName, type TopicImage } from "../image.ts";
+import { refuseQueueAfterGrowth } from "../moved-keys.ts";
 import { queuesNamed } from "../placed-queue.ts";
 import {
   optionalSettingShapes,
@@ -103,6 +104,8 @@ export function handleCreateQueue(
     firstPartitionCount: topic.partitions.length,
     ...settings,
   };
+  const scattered = refuseQueueAfterGrowth(topic, queue);
+  if (scattered !== undefined) return scattered;
   const queues = [...(topic.queues ?? []), queue];
   records.push(...removeDoneRecords(topic, changes), queuesRecord(topic, queues));
   return accept(records, { topicId: topic.topicId, queue });

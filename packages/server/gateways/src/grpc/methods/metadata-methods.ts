@@ -68,6 +68,7 @@ function topicToWire(answer: TopicAnswer, { leaders, topics }: Services): Input<
     keyIndex: keyIndexToWire(index === "ready" && isRestoring(topic.config) ? "building" : index),
     hasIdWindow: idWindowMsOf(topic.config) > 0,
     hasErasure: erasureMsOf(topic.config) !== undefined,
+    hasMovedKeys: topic.hasMovedKeys,
     isRestoring: isRestoring(topic.config),
     formerTopicIds: formerTopicIds(topic.config),
     ...topics.snapshotLinks(topic),
