@@ -46,10 +46,8 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       return withNewTopic(image, record);
     case "partitions-added":
       return withPartitions(image, record);
-    case "topic-config-changed": {
-      const { type: _, topicId, ...change } = record;
-      return withTopic(image, topicId, change);
-    }
+    case "topic-config-changed":
+      return withConfig(image, record);
     case "topic-deleted":
       return withoutTopic(image, record.topicId);
     case "topic-soft-deleted":
@@ -154,6 +152,11 @@ function withPartitions(image: MetadataImage, record: RecordOf<"partitions-added
   );
   const change = { partitions, ...(record.hasMovedKeys === true && { hasMovedKeys: true }) };
   return withTopic(withPartitionCounters(image, record.partitions), topic.topicId, change);
+}
+
+function withConfig(image: MetadataImage, record: RecordOf<"topic-config-changed">): MetadataImage {
+  const { type: _, topicId, ...change } = record;
+  return withTopic(image, topicId, change);
 }
 
 function withReplicaSet(
