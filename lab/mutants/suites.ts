@@ -116,7 +116,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "compaction-crashes",
     planted: PLANTED_IN_REWRITES,
     dependsOn: [...packages("record-batch", "log-store"), "lab/mutants"],
-    checks: [[...COMPACTION_CHECK, "crashes"]],
+    checks: [[...COMPACTION_CHECK, "crashes"], check("compaction/log-cleaner")],
   },
   {
     name: "clocks",
@@ -159,7 +159,11 @@ export const SUITES: readonly MutantSuite[] = [
     name: "streams",
     planted: PLANTED_IN_STREAMS,
     dependsOn: ["packages", "test/simulated", "lab/mutants"],
-    checks: [check("packages/features/key-index/src/io"), check("test/simulated/key-index")],
+    checks: [
+      check("groups/record-reader"),
+      check("packages/features/key-index/src/io"),
+      check("test/simulated/key-index"),
+    ],
   },
   {
     name: "transfers",

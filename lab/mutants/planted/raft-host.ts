@@ -187,7 +187,7 @@ const HOST: readonly Row[] = [
     "",
   ],
   [
-    "a follower rests before its commit index is stored",
+    "a follower rests while it has work",
     "io/liveness/group-hibernation.ts",
     "    return isAsked && this.isSettled;\n",
     "    return isAsked;\n",
