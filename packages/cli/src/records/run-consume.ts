@@ -29,9 +29,7 @@ export function parseStart(options: ConsumeCommandOptions): ReadPosition | strin
   const start = parseReadPosition(from, machineClock.wallMs());
   if (start === undefined) return `--from ${from}: write ${POSITION_HELP}`;
   if (group !== undefined && start.kind !== "earliest" && start.kind !== "latest") {
-    return (
-      `--from ${from}: a group starts at its committed offsets, so --from must be ` + "start or end"
-    );
+    return `--from ${from}: a group starts at its committed offsets, so --from must be start or end`;
   }
   return start;
 }
