@@ -38,15 +38,42 @@ export interface LoadedStates {
   readonly hasBegun: boolean;
 }
 
-/** Loads the states of a partition. Rejects with INVALID_CONFIG if they would give wrong results. */
+/** What the group has committed in one input. */
+interface InputOffset {
+  readonly input: PartitionPosition;
+  readonly offset: number;
+  readonly metadata: string;
+}
+
+/**
+ * Loads the states of a partition. Rejects with INVALID_CONFIG if they would give wrong results.
+ *
+ * Resolves with undefined if they are ahead only because the group has committed meanwhile. This
+ * member has then lost the partition, and does not know it yet.
+ */
 export async function loadCheckedStates(
   cluster: Cluster,
   wanted: StatesToLoad,
   signal: AbortSignal,
-): Promise<LoadedStates> {
-  const { group, topic, idleMs, partition, inputs } = wanted;
+): Promise<LoadedStates | undefined> {
+  const offsets = await committedOffsets(cluster, wanted, signal);
+  try {
+    return await loadAt(cluster, { ...wanted, offsets }, signal);
+  } catch (error) {
+    if (CodedError.from(error).code !== "INVALID_CONFIG") throw error;
+    const later = await committedOffsets(cluster, wanted, signal);
+    if (later.every(({ metadata }, at) => metadata === offsets[at]?.metadata)) throw error;
+    return undefined;
+  }
+}
+
+async function committedOffsets(
+  cluster: Cluster,
+  { group, inputs }: StatesToLoad,
+  signal: AbortSignal,
+): Promise<readonly InputOffset[]> {
   const stored = await fetchStored(cluster, group, { partitions: inputs, signal });
-  const offsets = inputs.map((input) => {
+  return inputs.map((input) => {
     const name = partitionName(input);
     return {
       input,
@@ -54,6 +81,14 @@ export async function loadCheckedStates(
       metadata: stored.metadata.get(name) ?? "",
     };
   });
+}
+
+async function loadAt(
+  cluster: Cluster,
+  wanted: StatesToLoad & { readonly offsets: readonly InputOffset[] },
+  signal: AbortSignal,
+): Promise<LoadedStates> {
+  const { group, topic, idleMs, partition, inputs, offsets } = wanted;
   const hasBegun = offsets.some(({ metadata }) => hasBasis(metadata));
   const known = await Promise.all(inputs.map((input) => wholeTopic(cluster, input.topic, signal)));
   const partitionCount = commonPartitionCount(known);

@@ -93,8 +93,8 @@ export class StatePartition {
         // The partition's next owner may have committed since.
         if (this.isOutdated()) return;
         if (!isOutage(error)) throw error;
-        await scope.sleep(OUTAGE_PAUSE_MS, signal);
       }
+      if (this.#loaded === undefined) await scope.sleep(OUTAGE_PAUSE_MS, signal);
     }
     this.hasBegun = this.#loaded?.hasBegun === true;
   }
