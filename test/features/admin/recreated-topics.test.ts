@@ -104,7 +104,8 @@ describe.each([
   let topicCount = 0;
 
   async function recreate({ by = admin, ...settings } = {}) {
-    [log, topic] = [connect(), `resized-${before}-${topicCount++}`];
+    log = connect();
+    topic = `resized-${before}-${topicCount++}`;
     await admin.createTopic({ name: topic, partitions: before, ...settings });
     await log.producer().send({ topic, key: keys[0], value: "old" });
     const other = by === "itself" ? log.admin() : by;
@@ -117,7 +118,8 @@ describe.each([
     async (compression) => {
       await recreate();
       const producer = log.producer({ compression, maxBatchBytes: 1_024 });
-      const [sends, rounds] = [[], Array.from({ length: 30 }, (_, round) => round)];
+      const sends: Promise<unknown>[] = [];
+      const rounds = Array.from({ length: 30 }, (_, round) => round);
       for (const value of rounds) {
         sends.push(...keys.map((key) => producer.send({ topic, key, value })));
         await setImmediate();

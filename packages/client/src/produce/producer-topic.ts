@@ -27,7 +27,7 @@ export class ProducerTopic {
   readonly #queues: (PartitionQueue | undefined)[] = [];
   readonly #offsetQueues: (PartitionQueue | undefined)[] = [];
   readonly #keyQueues: (KeyQueues | undefined)[] = [];
-  /** The topic for which partitions were chosen. Undefined while the callers have named them all. */
+  /** The topic for which partitions were chosen. Undefined while callers have named them all. */
   #chosenFor: KnownTopic | undefined;
 
   readonly #backlogMsOf = (partition: number): number =>
@@ -129,7 +129,7 @@ export class ProducerTopic {
     }));
   }
 
-  /** New records join misplaced ones until all are moved, or they would overtake those of their key. */
+  /** New records join misplaced ones until all are moved, so that each key keeps its order. */
   #partitionCount(topic: KnownTopic): number {
     if (topic !== this.#chosenFor && (!this.isMisplacedIn(topic) || this.isEmpty)) {
       assert(topic.leaders.length > 0, "a known topic has partitions");

@@ -11,7 +11,7 @@ export interface SenderListener {
   onSplit(batch: ProduceBatch, parts: readonly ProduceBatch[]): void;
   /** Some records of a batch are stored already or have failed, and `onSplit` has had the others. */
   onCut(queue: PartitionQueue, batch: ProduceBatch, cut: Cut): void;
-  /** A topic's batches are about to be sent. False holds them back, as they are for other partitions. */
+  /** A topic's batches are about to be sent. False holds them back, because they are misplaced. */
   checkPlaces(known: KnownTopic): boolean;
   /** A turn of the event loop with new records has ended. */
   onTurn(): void;

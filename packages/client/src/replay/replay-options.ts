@@ -69,7 +69,7 @@ export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
   /**
    * "time" merges the partitions: a write that was acknowledged in an earlier millisecond than
    * another began comes first. It uses no key index. "partition" is an order only within each.
-   * Default: "time" if the topic has got partitions while it had records, and otherwise "partition".
+   * Default: "time" if the topic has got partitions while it had records, else "partition".
    */
   readonly orderBy?: "partition" | "time" | undefined;
   /** Also reads the records of open and aborted transactions. Default: false. */

@@ -1,5 +1,5 @@
 // A snapshot names the source text of its fold. Another text may be a correction or only the work
-// of a bundler, so its states are folded again, and the snapshot is used only if that cannot be done.
+// of a bundler, so its states are folded again, and the snapshot is used only if that fails.
 import { encodeUtf8 } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
 import { isTemporary } from "../connection/retry-until.ts";
@@ -11,7 +11,7 @@ export function foldChecksum(...parts: readonly unknown[]): number {
   return crc32c(encodeUtf8(functions.map(String).join("\n")));
 }
 
-/** Whether a fold from the start would fail again, as at a record that its serde no longer reads. */
+/** Whether a fold from the start would fail again, as at a record that no longer decodes. */
 export function isLastingFailure(error: unknown): boolean {
   return !isTemporary(error) && !isInterruption(error);
 }

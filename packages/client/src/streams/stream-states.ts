@@ -289,7 +289,7 @@ export class StreamStates<Event, State> {
     return loaded;
   }
 
-  /** Folds all events. If they cannot be folded, the snapshot of another text stands in for them. */
+  /** Folds all events. If that cannot be done, the snapshot of another text stands in for them. */
   async #foldAgain(
     ofOtherText: EntitySnapshot | undefined,
     topic: KnownTopic,

@@ -61,11 +61,14 @@ export interface MaterializeOptions<
    * Default: none.
    */
   readonly store?: SnapshotStore;
-  /** The name of the view's snapshot, which a `store` requires. Each view and process needs its own. Default: none. */
+  /**
+   * The name of the view's snapshot, which a `store` requires. Each view and process needs its own.
+   * Default: none.
+   */
   readonly name?: string;
   /**
-   * A snapshot of another version is discarded. A changed source text of `fold` or `keyOf` is noticed
-   * without it, but not a change in a serde or in something that they use. Default: 1.
+   * A snapshot of another version is discarded. A changed source text of `fold` or `keyOf` is
+   * noticed without it, but not a change in a serde or in something that they use. Default: 1.
    */
   readonly version?: number;
   /**

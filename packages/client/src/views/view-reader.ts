@@ -214,7 +214,7 @@ export class ViewReader<State, Key, Value> {
     });
   }
 
-  /** Whether retention has overtaken a build that began at the oldest record, and can begin again. */
+  /** Whether retention has overtaken a build from the oldest record, which can begin again. */
   #hasLostItsStart(error: unknown): boolean {
     const { isPublished, resumedKeys } = this.states;
     if (isPublished || resumedKeys > 0 || this.#snapshots.isReplacing) return false;

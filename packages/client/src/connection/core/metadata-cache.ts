@@ -178,7 +178,7 @@ export class MetadataCache {
     return this.#errors.get(name);
   }
 
-  /** The broker's error for a topic that was deleted and can be restored, which a new one prevents. */
+  /** The broker's error for a topic that was deleted and can still be restored. */
   deletion(name: string): CodedError | undefined {
     const error = this.#errors.get(name);
     return error?.details["isRestorable"] === true ? error : undefined;

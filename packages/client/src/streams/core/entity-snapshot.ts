@@ -19,7 +19,7 @@ export interface EntitySnapshot {
   readonly fold?: number | undefined;
   /**
    * Set once the version has had several texts. The snapshot is then stored as one of a higher
-   * version, because an instance of 0.11.0 that finds other states in its own version stops loading.
+   * version, because 0.11.0 stops loading once it finds other states in its own version.
    */
   readonly hasOtherFolds?: boolean;
   readonly history: FoldedHistory;

@@ -2,8 +2,8 @@ import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
 import type { ViewHeader } from "./view-header.ts";
 
 /**
- * What has become of a topic's first records. Unless they are "kept", a snapshot is all that is left
- * of them. They have "expired" if that was chosen, as by the topic's own retention.
+ * What has become of a topic's first records. Unless they are "kept", a snapshot is all that is
+ * left of them. They have "expired" if that was chosen, as by the topic's own retention.
  */
 export type TopicStart = "kept" | "expired" | "lost";
 
