@@ -38,8 +38,8 @@ Examples:
   strata queue schedules reports -o json
 
 Times are shown in each schedule's time zone, and in UTC for intervals. A next run in the past waits
-for the last job. A time is missed if the next one comes before it has a job, and one job then stands
-for both. The JSON output also has each job's content.`,
+for the last job. A time is missed if the next one comes before it has a job, and one job then
+stands for both. The JSON output also has each job's content.`,
     )
     .action(async (name: string, options: FormatOptions & QueueNameOptions) => {
       const { runSchedules } = await import("./run-schedules.ts");

@@ -15,8 +15,8 @@ Examples:
   strata consume orders --group billing                   join a group and commit offsets
 
 Without --group, an offset outside a partition's range is moved to the nearest end. With --group,
---from must be start or end, and applies only to a topic that the group has not read yet. Each record
-is committed after it is printed, and the command fails at records that were deleted unread.
+--from must be start or end, and applies only to a topic that the group has not read yet. Each
+record is committed after it is printed, and the command fails at records that were deleted unread.
 
 Records in an open transaction, and all records after them, appear once the transaction ends. If
 that takes a while, the command tells you which transaction it is waiting for.`;

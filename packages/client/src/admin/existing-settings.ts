@@ -74,7 +74,7 @@ export function checkDifferences(
   warnOnce(logger, {}, `${text}. To apply the call's values, ${stepsFor(differences)}`);
 }
 
-/** Whether a setting was, or may have been, what the call needs before somebody changed it. */
+/** Whether a setting was, or may have been, what the call needs before it was changed. */
 export function wasChanged(setting: ComparedSetting): boolean {
   const { values, others } = setting.past;
   return others === "possible" || values.some((value) => accepts(setting, normalForm(value)));

@@ -44,7 +44,7 @@ async function ask(
   try {
     const { host, port } = splitAddress(address);
     const connection = cluster.brokerAt(brokerId, host, port);
-    // A slow broker still starts its pass, which nobody would follow if it counted as silent.
+    // A slow broker still starts its pass, and the caller does not follow a silent one.
     const timeoutMs =
       method === "startScrub" ? cluster.options.requestTimeoutMs : DESCRIBE_TIMEOUT_MS;
     const { scrub } = await connection.call("AdminService", method, {}, { timeoutMs, signal });

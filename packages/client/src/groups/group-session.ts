@@ -77,7 +77,7 @@ export class GroupSession {
    * nor a removal is confirmed.
    */
   #mayBeMember = false;
-  /** Whether the coordinator is told that the member wants no partitions any more. */
+  /** Whether the reports say that the member wants no partitions any more. */
   #isClosing = false;
   #isLeaving = false;
   /** Whether a leave was sent on the current stream. */

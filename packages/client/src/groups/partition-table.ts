@@ -151,7 +151,7 @@ export class PartitionTable {
   /** Continues at another offset. Throws RangeError for a partition that is not assigned. */
   seek(partition: TopicPartition, offset: number): void {
     const { feed, position } = this.#row(partition);
-    // The reader begins anew, so the tombstones that are gone by now are no gap.
+    // A seek is a new beginning, so the tombstones that are gone by now are no gap.
     if (offset !== position.passed || feed.state === "stopped") feed.compactedTo = undefined;
     position.wasSought ||= offset !== position.passed;
     position.moveTo(offset);

@@ -328,7 +328,7 @@ export class TopicReader<Key, Value> {
     this.feeds.set(partition, feed);
   }
 
-  /** A feed begins anew while it has read nothing, and when the cluster reaches level 12. */
+  /** A feed's beginning moves while it has read nothing, and when the cluster reaches level 12. */
   #noteCompactedTo({ partition, compactedTo }: Feed): void {
     if (compactedTo === undefined) return;
     this.#needsTombstones = true;

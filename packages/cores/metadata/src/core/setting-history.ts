@@ -26,7 +26,7 @@ export type SettingHistory = Shaped<typeof settingHistoryShape>;
 export const NO_SETTING_HISTORY: SettingHistory = { start: "later", settings: [] };
 
 /** One setting before and after a command, with "" where it is not set. */
-export interface SettingChange {
+export interface ReplacedValue {
   readonly name: string;
   readonly before: string;
   readonly after: string;
@@ -35,7 +35,7 @@ export interface SettingChange {
 /** The history with the values that these changes replace; undefined if it has them all. */
 export function extendHistory(
   history: SettingHistory,
-  changes: readonly SettingChange[],
+  changes: readonly ReplacedValue[],
 ): SettingHistory | undefined {
   const byName = new Map(history.settings.map((earlier) => [earlier.name, earlier]));
   const extended = changes.flatMap(({ name, before, after }): readonly EarlierValues[] => {

@@ -32,7 +32,7 @@ export function progressInState(state: GroupsState) {
       topicId,
       partitionCount,
     }));
-    // A restored log cannot tell which tombstones it has lost, so its groups begin anew.
+    // A restored log cannot tell which tombstones it has lost, so its groups count as new there.
     const offsets = offsetFields(group).map(({ compactedTo: _, ...kept }) => kept);
     return { groupId, assignor, begun, offsets };
   });

@@ -100,7 +100,7 @@ function decideSetting(
   const isDefault = rule === undefined ? origin === "default" : value === String(rule.default);
   if (HISTORY_SETTINGS.has(name)) return { isKept: false };
   if (isDefault && !ALWAYS_KEPT.has(name)) return { isKept: false };
-  // Nobody chose Kafka's one day, after which the readers of the copy would stop at a tombstone.
+  // Kafka's default is one day, after which the readers of the copy would stop at a tombstone.
   if (name === "delete.retention.ms" && origin === "default") return { isKept: false };
   if (rule === undefined) return leftOut("there is no such setting here");
   if (name in ARCHIVE_TOPIC_CONFIG)

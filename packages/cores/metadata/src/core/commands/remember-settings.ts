@@ -8,7 +8,7 @@ import { isRestoring } from "../restored-topics.ts";
 import {
   extendHistory,
   NO_SETTING_HISTORY,
-  type SettingChange,
+  type ReplacedValue,
   type SettingHistory,
 } from "../setting-history.ts";
 import {
@@ -46,7 +46,7 @@ function withHistory(image: MetadataImage, record: MetadataRecord): MetadataReco
   const topic = storedTopic(image, record.topicId);
   // The same command creates the topic, so no program has seen other settings.
   if (topic === undefined) return record;
-  const changes = EFFECTIVE_TOPIC_SETTINGS.map((name): SettingChange => {
+  const changes = EFFECTIVE_TOPIC_SETTINGS.map((name): ReplacedValue => {
     return { name, before: valueIn(topic.config, name), after: valueIn(record.config, name) };
   });
   const settingHistory = extendHistory(topic.settingHistory ?? NO_SETTING_HISTORY, changes);
@@ -61,7 +61,7 @@ function valueIn(config: TopicConfigOverrides, name: string): string {
 function withQueueHistory(topic: TopicImage | undefined, queue: QueueImage): QueueImage {
   const old = topic?.queues?.find(({ number }) => number === queue.number);
   if (old === undefined) return { ...queue, settingHistory: newHistory(topic?.config ?? {}) };
-  const changes = COMPARED_QUEUE_SETTINGS.map(({ field, option: name }): SettingChange => {
+  const changes = COMPARED_QUEUE_SETTINGS.map(({ field, option: name }): ReplacedValue => {
     return { name, before: String(old[field] ?? ""), after: String(queue[field] ?? "") };
   });
   const settingHistory = extendHistory(old.settingHistory ?? NO_SETTING_HISTORY, changes);
