@@ -39,6 +39,17 @@ describe("SimKernel", () => {
     expect(kernel.monotonicMs()).toBe(10);
   });
 
+  it("runs the events of a skipped time in their order, at its end", async () => {
+    const kernel = new SimKernel(1);
+    const ran: string[] = [];
+    for (const delayMs of [105, 20, 10]) {
+      kernel.schedule(delayMs, () => ran.push(`${delayMs} at ${kernel.monotonicMs()}`));
+    }
+    kernel.skip(100);
+    await kernel.run(10);
+    expect(ran).toEqual(["10 at 100", "20 at 100", "105 at 105"]);
+  });
+
   it("draws the order of one instant from the seed", async () => {
     const orderOf = async (seed: number): Promise<string> => {
       const kernel = new SimKernel(seed);

@@ -69,6 +69,14 @@ export class SimKernel implements Clock {
     });
   }
 
+  /**
+   * Moves time forward without running an event, as if the whole world had been suspended. The
+   * events that fell due then run in their order, so a periodic task runs once for the whole time.
+   */
+  skip(durationMs: number): void {
+    this.#nowMs += durationMs;
+  }
+
   /** Ends the run with `error`. For promise callbacks, whose throws would not reach `run`. */
   fail(error: unknown): void {
     this.schedule(0, () => {
@@ -92,7 +100,7 @@ export class SimKernel implements Clock {
   #runNext(): boolean {
     const event = this.#events.pop();
     if (event === undefined) return false;
-    this.#nowMs = event.timeMs;
+    this.#nowMs = Math.max(this.#nowMs, event.timeMs);
     this.#eventCount++;
     if (event.label !== "") this.note(event.label);
     event.run();
