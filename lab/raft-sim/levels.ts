@@ -172,6 +172,24 @@ function brokerLevel(name: PresetName): SimulationLevel {
   };
 }
 
+function yearLevel(): SimulationLevel {
+  const sums = new CoverageSums();
+  return {
+    ...brokerLevel("all"),
+    name: "year",
+    flags: " --level year",
+    run: async (seed) => {
+      const { runYear } = await import("../../test/kit/simulation/year/run-year.ts");
+      const { covered, eventCount, simulatedMs } = await runYear(seed);
+      sums.add(covered);
+      const days = Math.floor(simulatedMs / 86_400_000);
+      return `seed ${seed}: ${eventCount} events, ${days} days simulated, ${covered.get("start")} starts`;
+    },
+    covered: () => sums.lines(),
+    missed: () => sums.missed(),
+  };
+}
+
 /** Every level, with each of its variants. */
 export function allLevels(): readonly SimulationLevel[] {
   return [
@@ -184,6 +202,7 @@ export function allLevels(): readonly SimulationLevel[] {
     compaction,
     archiveLevel(),
     ...Object.keys(BROKER_LEVELS).map((name) => levelOf({ level: name })),
+    yearLevel(),
   ];
 }
 
@@ -201,10 +220,11 @@ export function levelOf(options: {
   if (name === "partition" && !isLogStore) return partitionLevel(changesMembers);
   if (name === "compaction" && !isLogStore) return compaction;
   if (name === "archive" && !isLogStore) return archiveLevel();
+  if (name === "year" && !isLogStore) return yearLevel();
   if (name in BROKER_LEVELS && !isLogStore) return brokerLevel(name as PresetName);
   throw new RangeError(
     "--level is all, core, host, partition, compaction, queues, archive, transactions, streams, " +
-      "transfers, followers, clocks, mending or erasure, and --log-store goes with host",
+      "transfers, followers, clocks, mending, erasure or year, and --log-store goes with host",
   );
 }
 

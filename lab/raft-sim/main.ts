@@ -3,8 +3,8 @@
  * `npm run lab -- raft-sim [--level LEVEL] [--seeds 20 | --minutes N] [--from 1 | --fresh]`.
  *
  *   --level core  core, host, partition, compaction, queues, archive, transactions, streams,
- *                 transfers, followers, clocks, mending or erasure; or all, which tries the
- *                 features together
+ *                 transfers, followers, clocks, mending, erasure or year; or all, which tries
+ *                 the features together
  *   --members     the replicas of hosts or of a partition change all the time
  *   --log-store   hosts use the real log store
  *   --seeds 20    how many consecutive seeds to run

@@ -53,8 +53,11 @@ export interface WorldPlan {
   readonly covered?: readonly string[];
 }
 
-/** In the `outage`, which not every run has, one broker stays unavailable. */
-export type Phase = "set-up" | "faults" | "healing" | "outage" | "ending";
+/**
+ * In the `outage`, which not every run has, one broker stays unavailable. The run of a `year` has
+ * only that phase.
+ */
+export type Phase = "set-up" | "faults" | "healing" | "outage" | "ending" | "year";
 
 /** Free bytes below which a broker refuses producers. */
 export const RESERVE_BYTES = 20_000;
