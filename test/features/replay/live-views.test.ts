@@ -207,6 +207,16 @@ describe("a view of a topic with its own retention", () => {
     await expect(live()).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
   });
 
+  it("notices records that expired after its snapshot, in a partition that was empty", async () => {
+    await newTopic({ partitions: 2, config: { "retention.ms": "604800000" } });
+    await send({ ann: 1 }, { partition: 0 });
+    const options = { store: new MemorySnapshotStore(), snapshotEvery: 1 };
+    await (await live(options)).close();
+    await send({ bob: 1 }, { partition: 1 });
+    await writer.admin().deleteRecords(topic, { partition: 1, before: { offset: 1 } });
+    await expect(live(options)).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
+  });
+
   it("begins again if records expire while it is built", async () => {
     for (let count = 0; count < 20; count++) await send({ bob: "x".repeat(2_000) });
     const { offset } = (await send({ ann: 100 }))[0];

@@ -326,6 +326,9 @@ export class ViewReader<State, Key, Value> {
       reader.scope.close();
     }
     for (const { abortedCount } of reader.feeds.values()) knownCount += abortedCount;
+    // A snapshot needs the positions of quiet partitions too, to notice their expired records.
+    const hasQuiet = bounds.some(({ partition }) => !positions.has(partition));
+    if (hasQuiet && this.states.folded.states.size > 0) this.#snapshots.note([], 0);
     // A range may end with offsets that have no record.
     for (const { partition, wantedStart, wantedEnd, latest } of bounds) {
       const end = Math.max(wantedStart, Math.min(wantedEnd, latest));
