@@ -33,7 +33,10 @@ export function progressInState(state: GroupsState) {
       partitionCount,
     }));
     // A restored log cannot tell which tombstones it has lost, so its groups count as new there.
-    const offsets = offsetFields(group).map(({ compactedTo: _, ...kept }) => kept);
+    const offsets = offsetFields(group).map((fields) => {
+      const { compactedTo: _, ...kept } = fields;
+      return kept;
+    });
     return { groupId, assignor, begun, offsets };
   });
 }
