@@ -75,6 +75,17 @@ it("a new group begins at the first record that is left", async () => {
   expect(await firstTopicOf({ group: "late", topics: ["trimmed"] })).toBe("trimmed");
 });
 
+it("a group with manual commits notices deleted records of a partition that was quiet", async () => {
+  const topic = "half-quiet";
+  const options = { group: topic, topics: [topic], commit: "manual" };
+  await log.admin().createTopic({ name: topic, partitions: 2 });
+  await log.producer().send({ topic, partition: 0, value: "first" });
+  await runUntil(options, "first");
+  for (const value of ["lost", "last"]) await log.producer().send({ topic, partition: 1, value });
+  await log.admin().deleteRecords(topic, { partition: 1, before: { offset: 1n } });
+  await expect(runUntil(options, "last")).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
+});
+
 it("a group that began elsewhere does not choose for a partition without an offset", async () => {
   await Promise.all([usedTopic("orders"), usedTopic("returns")]);
   const at = (partition: number) => ({ topic: "orders", partition, offset: 1n });

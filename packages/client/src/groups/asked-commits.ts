@@ -54,6 +54,10 @@ export class AskedCommits {
     for (const each of offsets) this.#pass(each);
     await scope.race(committer.commit(offsets, signal), given);
     for (const each of offsets) table.get(each)?.markCommitted(each.offset);
+    if (this.#deps.settings.commit !== "manual") return;
+    await scope.race(this.#offsetClaims().commitStarts(signal), given).catch(() => {
+      // The application's own offsets are stored, and the partitions' next owner tries again.
+    });
   }
 
   /**
@@ -100,7 +104,7 @@ export class AskedCommits {
   /** The offsets that `commit` would commit now. Their records are done once they are committed. */
   claim(what: OffsetsToCommit | undefined): OffsetClaim {
     const { table, delivery, settings } = this.#deps;
-    const committer = this.#committer();
+    const claims = this.#offsetClaims();
     if (settings.commit !== "manual") {
       throw new CodedError(
         "INVALID_REQUEST",
@@ -114,8 +118,12 @@ export class AskedCommits {
       what instanceof ConsumedRecord &&
       table.get(what) === delivery.position &&
       what.position + 1 === delivery.readTo;
-    this.#claims ??= new OffsetClaims({ table, delivery, committer });
-    return this.#claims.claim(offsets, what !== undefined && !isCurrentRecord);
+    return claims.claim(offsets, what !== undefined && !isCurrentRecord);
+  }
+
+  #offsetClaims(): OffsetClaims {
+    const { table, delivery } = this.#deps;
+    return (this.#claims ??= new OffsetClaims({ table, delivery, committer: this.#committer() }));
   }
 
   /** The offsets after all that was read, where they are not committed. */

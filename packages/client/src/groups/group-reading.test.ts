@@ -139,7 +139,7 @@ describe("a member of a group", () => {
     await consumer.close({ timeoutMs: 100 });
   });
 
-  test("stores only explicit commits with commit 'manual'", async () => {
+  test("stores only explicit commits and its start with commit 'manual'", async () => {
     await orders.fillEvenly(40);
     const consumer = orders.member({ commit: "manual" });
     for await (const record of consumer) {
@@ -149,7 +149,9 @@ describe("a member of a group", () => {
       }
     }
     await consumer.close();
-    expect(orders.group.progress).toEqual([["orders/1", 5]]);
+    expect(orders.group.progress).toEqual(
+      [0, 5, 0, 0].map((offset, at) => [`orders/${at}`, offset]),
+    );
   });
 
   test("delivers the last record again after a loop was left, in order", async () => {

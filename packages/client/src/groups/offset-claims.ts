@@ -29,7 +29,7 @@ export class OffsetClaims {
   readonly #deps: ClaimDependencies;
   /** The offsets of transactions whose outcome is unknown. */
   readonly #doubts = new WeakMap<PartitionPosition, number>();
-  /** The partitions that the consumer had during an earlier transaction. */
+  /** The partitions that the consumer had during an earlier transaction or commit. */
   readonly #seen = new WeakSet<PartitionPosition>();
 
   constructor(deps: ClaimDependencies) {
@@ -49,7 +49,7 @@ export class OffsetClaims {
     return committer.claim(offsets, {
       join: async (attempt, signal) => {
         reading?.claimFor(attempt);
-        await this.#commitStarts(signal);
+        await this.commitStarts(signal);
         await this.#checkDoubts(owned, signal);
       },
       check: () => {
@@ -82,10 +82,10 @@ export class OffsetClaims {
   }
 
   /**
-   * Commits the offsets at which the group began, outside of the transaction. If that aborts and
-   * the process restarts, the group would otherwise not notice that those records were deleted.
+   * Commits the offsets at which the group began, outside of any transaction. After a restart, the
+   * group would otherwise not notice deleted records where the application has not committed yet.
    */
-  async #commitStarts(signal: AbortSignal): Promise<void> {
+  async commitStarts(signal: AbortSignal): Promise<void> {
     const { table, committer } = this.#deps;
     const unseen = table.positions().filter((position) => !this.#seen.has(position));
     for (const position of unseen) this.#seen.add(position);

@@ -14,8 +14,6 @@ type Standing = number | "begins with what is left";
 
 /** What one reader must have applied, and which lost records may stop it. */
 export class Obligation {
-  /** False if the reader stores no position in a partition until it has applied a record of it. */
-  storesQuietPartitions = true;
   readonly #scene: Scene;
   readonly #inNewTopics: Standing;
   readonly #standings = new Map<string, Standing>();
@@ -83,15 +81,7 @@ export class Obligation {
 
   #isExcused(record: Sent): boolean {
     if (this.#excused.has(record)) return true;
-    return this.#hasNoPosition(record) && this.#scene.isDeleted(record);
-  }
-
-  #hasNoPosition({ topic, partition }: Sent): boolean {
-    const standing = this.#standingIn(topic);
-    if (typeof standing !== "number") return true;
-    const wasApplied = (each: Sent): boolean =>
-      each.partition === partition && each.serial <= standing && !this.#excused.has(each);
-    return !this.storesQuietPartitions && !this.#scene.topic(topic).sent.some(wasApplied);
+    return typeof this.#standingIn(record.topic) !== "number" && this.#scene.isDeleted(record);
   }
 
   #standingIn(topic: string): Standing {

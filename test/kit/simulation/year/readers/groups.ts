@@ -27,8 +27,6 @@ const PROGRAMS = {
 /** A group that copies its topics, and those of all tenants, into a database. */
 export function groupReader(scene: Scene, group: keyof typeof PROGRAMS, inputs: string[]): Reader {
   const obligation = new Obligation(scene, "begins with what is left");
-  // Until its first commit in a partition, such a group begins there with the oldest record.
-  obligation.storesQuietPartitions = group !== "manual";
   const tables = new Map<string, Map<string | null, readonly number[]>>();
   const handle: Handler = ({ topic, key, value }) => {
     const table = tables.getOrInsertComputed(topic, () => new Map());
