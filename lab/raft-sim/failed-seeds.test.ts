@@ -45,6 +45,8 @@ const FAILED_SEEDS = [
   { level: "all", seed: 1_192_736_932 },
   // A waiting broker stored the mark of an older copy, and after a restart preferred it to the true one.
   { level: "all", seed: 203_106_857 },
+  // A following reader that waited for the metadata of a grown topic did not notice its close.
+  { level: "year", seed: 357_764_763 },
 ];
 
 /** The newest seeds are the likeliest still to have the history that failed. */

@@ -273,6 +273,8 @@ export class TopicReader<Key, Value> {
     this.#addNewPartitions(queue);
     if (this.#isByTime || orderBy !== undefined || partitions !== undefined) return queue;
     if (this.#pushedCount > this.#positions.length) {
+      // A closed client gets no metadata, so the wait would never end.
+      this.check();
       const nowMs = this.#cluster.environment.clock.monotonicMs();
       this.#cluster.refreshIfOld(this.#known, nowMs, CHECK_PAUSE_MS);
       this.#hasNews = true;
