@@ -3,7 +3,7 @@ import { encodeField } from "../produce/field-encoding.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import { type Serde, textReaderOf } from "../core/serdes/serde.ts";
 import type { StateChanges, StateTable } from "./core/state-table.ts";
-import { STATE_BYTES_MAX, storedValueOf } from "./states-topic.ts";
+import { STATE_BYTES_MAX, storedValueOf } from "./state-records.ts";
 import type { TransformStates } from "./states-options.ts";
 
 /** An ASCII string equals its stored form, so it needs no conversion through a buffer. */

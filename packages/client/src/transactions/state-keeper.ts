@@ -12,7 +12,7 @@ import { misplacedKey, REPLACED, staleStates } from "./core/states-basis.ts";
 import type { Outputs } from "./output-buffer.ts";
 import type { StateOutputs } from "./output-writer.ts";
 import { StatePartition, type StatesContext } from "./state-partition.ts";
-import { keyTextOf } from "./states-topic.ts";
+import { keyTextOf } from "./state-records.ts";
 import type { TransformContext, TransformStates } from "./states-options.ts";
 
 type AnyRecord = ConsumedRecord<unknown, unknown>;

@@ -16,7 +16,8 @@ import {
   type StatesBasis,
   staleStates,
 } from "./core/states-basis.ts";
-import { loadStates, openStatesTopic } from "./states-topic.ts";
+import { loadStates } from "./state-reader.ts";
+import { openStatesTopic } from "./states-topic.ts";
 
 /** Which states to load. */
 export interface StatesToLoad {

@@ -10,7 +10,7 @@ import type { StateTable } from "./core/state-table.ts";
 import { basisText, GROWN, MOVED, staleStates } from "./core/states-basis.ts";
 import type { EncodedOutput } from "./output-encoder.ts";
 import { type LoadedStates, loadCheckedStates } from "./state-loader.ts";
-import { stateOutputs } from "./states-topic.ts";
+import { stateOutputs } from "./state-records.ts";
 
 const INPUTS_POLL_MS = 50;
 
