@@ -45,3 +45,11 @@ describe("DueQueue", () => {
     );
   });
 });
+
+it("lists the values that are due by a time, and keeps them", () => {
+  const queue = new DueQueue<number>();
+  const times = Array.from({ length: 100 }, (_, at) => (at * 37) % 100);
+  for (const dueMs of times) queue.add(dueMs, dueMs);
+  expect(queue.valuesDueBy(40).toSorted()).toEqual(times.filter((ms) => ms <= 40).toSorted());
+  expect(queue.size).toBe(100);
+});

@@ -35,6 +35,19 @@ export class DueQueue<T> {
     return this.#entries[0];
   }
 
+  /** The values that are due at or before a time, in no order. They stay in the queue. */
+  valuesDueBy(timeMs: number): T[] {
+    const values: T[] = [];
+    const slots = this.first === undefined ? [] : [0];
+    for (let slot = slots.pop(); slot !== undefined; slot = slots.pop()) {
+      const entry = this.#entries[slot];
+      if (entry === undefined || entry.dueMs > timeMs) continue;
+      values.push(entry.value);
+      slots.push(2 * slot + 1, 2 * slot + 2);
+    }
+    return values;
+  }
+
   /** Number of entries ever added, which is the `sequence` of the next one. */
   get addedCount(): number {
     return this.#addedCount;
