@@ -155,6 +155,8 @@ export type {
   TransactionOptions,
 } from "./transactions/transaction-options.ts";
 export type {
+  ExpiredState,
+  SetStateOptions,
   TransformContext,
   TransformStates,
   TransformStatesOptions,

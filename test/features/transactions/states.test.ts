@@ -177,21 +177,17 @@ describe("the states of a transform", () => {
     expect(await meter.stored()).toEqual({ "ann.n": 5, "cy.n": 1 });
   });
 
-  it("of an idle key are removed by the time of the records, and not by that of the clock", async () => {
+  it("of an idle key are gone by the time of its records, and not by that of the clock", async () => {
     const meter = await newMeter();
     const states = { ...meter.states, idleMs: 10 * DAY_MS };
     const onDay = (day: number) => ({ timestamp: new Date(Date.UTC(2020, 0, day)) });
-    for (const [key, day] of [
-      ["old", 1],
-      ["busy", 1],
-      ["busy", 9],
-    ])
-      await meter.send(key, 1, onDay(day));
+    for (const key of ["old", "busy"]) await meter.send(key, 1, onDay(1));
+    await meter.send("busy", 1, onDay(9));
     await meter.run({ states });
     expect(await meter.stored()).toEqual({ "old.n": 1, "busy.n": 2 });
-    for (const day of [18, 19]) await meter.send("busy", 1, onDay(day));
+    for (const key of ["old", "busy"]) await meter.send(key, 10, onDay(18));
     await meter.run({ states });
-    expect(await meter.stored()).toEqual({ "busy.n": 4 });
+    expect(await meter.stored()).toEqual({ "old.n": 10, "busy.n": 12 });
   });
 
   it("are shared by the same key of two topics", async () => {
@@ -330,13 +326,12 @@ describe("a transform with states stops, and says how to rebuild,", () => {
 describe("the totals stay complete", () => {
   const admin = () => log.admin();
 
-  it("if a key's records are in two partitions, by failing the misplaced one", async () => {
+  it("if a key's records are in two partitions, by stopping instead of making dead letters", async () => {
     const meter = await newMeter(2);
     const { partition } = await meter.send("ann", 1);
     await meter.send("ann", 2, { partition: 1 - partition });
     await expect(meter.run()).rejects.toThrow(`its key belongs in partition ${partition}`);
-    await meter.run({ deadLetter: true });
-    expect(await meter.stored()).toEqual({ "ann.n": 1 });
+    await expect(meter.run({ deadLetter: true })).rejects.toThrow("partitioner=murmur2_random");
   });
 
   it("if their topic is replaced under the transform, and the old one is restored", async () => {

@@ -70,6 +70,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #settings: ConsumerSettings;
+  readonly #keySerde: ConsumerOptions<Key, Value>["key"];
   readonly #signal: AbortSignal | undefined;
   readonly #queue: BatchQueue<Key, Value>;
   readonly #table: PartitionTable;
@@ -93,6 +94,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     this.#cluster = cluster;
     this.#settings = consumerSettings(options);
     this.#signal = options.signal;
+    this.#keySerde = options.key;
     const settings = this.#settings;
     const scope = new Scope("consumer", cluster.environment.timers, cluster.scope);
     this.#scope = scope;
@@ -293,6 +295,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     const { reader, transform } = newTransform(taken as TransformOptions<Key, Value>, {
       run: this.#runDependencies(taken),
       consumer: this.#settings,
+      keySerde: this.#keySerde,
       owner: this.#owner,
       onDoubt: (error) => this.#queue.fail(error),
     });

@@ -19,6 +19,11 @@ export interface ConsumerStatus {
    * consumer is running or paused.
    */
   readonly error: Error | undefined;
+  /**
+   * Only while states of a transform are due to expire, and wait for the transform in front. It has
+   * that group, and the error if its progress cannot be read, as without the permission `describe`.
+   */
+  readonly waitingFor?: { readonly group: string; readonly error: Error | undefined } | undefined;
 }
 
 /** What the status follows from. */
@@ -36,8 +41,9 @@ interface StatusInputs {
 /** Derives the status on demand, so that reading records pays nothing for it. */
 export function consumerStatus(inputs: StatusInputs): ConsumerStatus {
   const { cluster, owner, feeds, failure } = inputs;
+  const waitingFor = owner.transform?.waitingFor;
   const status = (state: ConsumerStatus["state"], error?: Error): ConsumerStatus =>
-    publicResult({ state, error });
+    publicResult({ state, error, ...(waitingFor && { waitingFor }) });
   if (inputs.isClosing || failure !== undefined) return status("closed", failure);
   // A paused partition has no subscription, so it tells nothing about its leader.
   const fetching = feeds.filter(({ state }) => state === "unrouted" || state === "subscribed");

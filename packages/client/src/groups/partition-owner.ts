@@ -9,6 +9,7 @@ import { Committer } from "./committer.ts";
 import type { ConsumerEvents, RevokeReason } from "./consumer-events.ts";
 import type { AssignedPartition, ConsumerSettings } from "./consumer-options.ts";
 import type { SoughtOffsets } from "./early-seeks.ts";
+import type { ConsumerStatus } from "./consumer-status.ts";
 import { GroupMembership } from "./group-membership.ts";
 import { commitPastHoles } from "./hole-commits.ts";
 import { claimNewTopics } from "./new-group.ts";
@@ -21,6 +22,12 @@ import {
   type MemberStart,
   type StartOffset,
 } from "./start-offsets.ts";
+
+/** What a consumer needs of its transform. */
+interface RunningTransform extends Pick<ConsumerStatus, "waitingFor"> {
+  readonly hasStates: boolean;
+  flush(): Promise<void>;
+}
 
 /** What an owner needs of its consumer. */
 export interface PartitionOwnerOptions {
@@ -61,7 +68,7 @@ export class PartitionOwner {
    * The transform that alone commits. It stays after its end, until the application reads in
    * another way, because a successor may have committed since.
    */
-  transform: { readonly hasStates: boolean; flush(): Promise<void> } | undefined;
+  transform: RunningTransform | undefined;
   /** Whether the consumer has applied its first assignment, which may be an empty one. */
   hasStarted = false;
   /** Whether a reader has requested records. */

@@ -172,6 +172,13 @@ export class PartitionTable {
     if (pausedBy.size === 0) this.#fetcher.resume(feed);
   }
 
+  /** Whether the application wants work on the partition, and the consumer is not giving it up. */
+  isActive(position: PartitionPosition): boolean {
+    const row = this.#rows.get(partitionName(position));
+    if (row?.position !== position || row.feed.state === "removed") return false;
+    return !row.pausedBy.has("user") && !row.pausedBy.has("assigning");
+  }
+
   isPausedByUser(partition: TopicPartition): boolean {
     return this.#rows.get(partitionName(partition))?.pausedBy.has("user") === true;
   }

@@ -2,81 +2,78 @@ import { CodedError, messageOf } from "@stratalog/base";
 import { encodeField } from "../produce/field-encoding.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import { type Serde, textReaderOf } from "../core/serdes/serde.ts";
-import type { StateChanges, StateTable } from "./core/state-table.ts";
+import type { HandlerContext } from "../groups/run-options.ts";
+import type { KeyDraft } from "./core/key-draft.ts";
+import { valueOf } from "./core/stored-key.ts";
 import { STATE_BYTES_MAX, storedValueOf } from "./state-records.ts";
-import type { TransformStates } from "./states-options.ts";
+import type { SetStateOptions, TransformContext, TransformStates } from "./states-options.ts";
+import { excuse } from "./transform-handler.ts";
 
 /** An ASCII string equals its stored form, so it needs no conversion through a buffer. */
 const ASCII = /^[ -~]*$/;
+/** About 30 years. A larger number is most likely a date, passed in place of a duration. */
+const EXPIRES_IN_MS_MAX = 1e12;
 
 const encodeText = (text: string): string | Uint8Array =>
   ASCII.test(text) ? text : Buffer.from(text);
 
-/** The states of a key during one call of a handler. Its changes count only if that call succeeds. */
+/** Leaves the signal alone until a handler asks, because it is created on first use. */
+export class StatefulContext<State> implements TransformContext<State> {
+  readonly attempt: number;
+  readonly states: TransformStates<State>;
+  readonly #call: HandlerContext;
+
+  constructor(call: HandlerContext, states: TransformStates<State>) {
+    this.attempt = call.attempt;
+    this.states = states;
+    this.#call = call;
+  }
+
+  get signal(): AbortSignal {
+    return this.#call.signal;
+  }
+}
+
+/** The states of a key during one call of a handler or of `onExpiry`. */
 export class AttemptStates<State> implements TransformStates<State> {
-  /** Those of the key's earlier records that are still pending, and its own. */
-  changes: StateChanges | undefined;
-  /** Set when the handler has ended. */
+  /** Set when the call has ended. */
   isOver = false;
-  readonly #table: StateTable;
-  readonly #key: string;
+  readonly #draft: KeyDraft;
   readonly #serde: Serde<State>;
 
-  constructor(table: StateTable, key: string, serde: Serde<State>) {
-    this.#table = table;
-    this.#key = key;
+  constructor(draft: KeyDraft, serde: Serde<State>) {
+    this.#draft = draft;
     this.#serde = serde;
-    const pending = table.pendingOf(key);
-    this.changes = pending && new Map(pending);
   }
 
   get(name: string): State | undefined {
     this.#check(name);
-    const changed = this.changes?.get(name);
-    const stored = changed === undefined ? this.#table.get(this.#key, name) : changed;
-    return stored === undefined || stored === null ? undefined : this.#read(name, stored);
+    const stored = this.#draft.get(name);
+    if (stored === undefined) return undefined;
+    return readState(this.#serde, { key: this.#draft.key, name, value: valueOf(stored) });
   }
 
-  set(name: string, value: State): void {
+  set(name: string, value: State, options?: SetStateOptions): void {
     this.#check(name);
     const bytes = encodeField(value, this.#serde, encodeText);
     if (bytes === null) throw misuse("a state cannot be null or undefined: use states.delete");
     if (bytes instanceof Promise) throw notSynchronous(bytes);
-    if (bytes.length + 3 * (name.length + this.#key.length) > STATE_BYTES_MAX) {
+    if (bytes.length + 3 * (name.length + this.#draft.key.length) > STATE_BYTES_MAX) {
       const message = `a state with its key and name may have at most ${STATE_BYTES_MAX} bytes`;
       throw new CodedError("MESSAGE_TOO_LARGE", message);
     }
     const stored = typeof bytes === "string" ? bytes : storedValueOf(bytes);
-    (this.changes ??= new Map()).set(name, stored);
+    this.#draft.set(name, stored, options === undefined ? undefined : durationOf(options));
   }
 
   delete(name: string): void {
     this.#check(name);
-    (this.changes ??= new Map()).set(name, null);
+    this.#draft.delete(name);
   }
 
   entries(): [name: string, state: State][] {
     this.#check("");
-    return this.#table
-      .names(this.#key, this.changes)
-      .map((name) => [name, this.get(name) as State]);
-  }
-
-  /** Each call decodes the bytes, so a state reads as it will after a restart. */
-  #read(name: string, stored: string): State {
-    let state: State;
-    try {
-      const fromText = textReaderOf(this.#serde);
-      state =
-        fromText !== undefined && ASCII.test(stored)
-          ? fromText(stored)
-          : this.#serde.deserialize(Buffer.from(stored, "latin1"));
-    } catch (cause) {
-      const message = `the state ${JSON.stringify(name)} cannot be read: ${messageOf(cause)}`;
-      throw new CodedError("SERDE_FAILED", message, { cause });
-    }
-    if (isPromiseLike(state)) throw notSynchronous(state);
-    return state;
+    return this.#draft.names().map((name) => [name, this.get(name) as State]);
   }
 
   #check(name: unknown): void {
@@ -84,6 +81,39 @@ export class AttemptStates<State> implements TransformStates<State> {
       throw misuse("states were used after their handler had ended: await their use");
     if (typeof name !== "string") throw misuse("the name of a state must be a string");
   }
+}
+
+/** Each call decodes the bytes, so a state reads as it will after a restart. */
+export function readState<State>(
+  serde: Serde<State>,
+  stored: { readonly key: string; readonly name: string; readonly value: string },
+): State {
+  const { value } = stored;
+  let state: State;
+  try {
+    const fromText = textReaderOf(serde);
+    state =
+      fromText !== undefined && ASCII.test(value)
+        ? fromText(value)
+        : serde.deserialize(Buffer.from(value, "latin1"));
+  } catch (cause) {
+    const which = `the state ${JSON.stringify(stored.name)} of key ${JSON.stringify(stored.key)}`;
+    const message = `${which} cannot be read: ${messageOf(cause)}`;
+    throw excuse(new CodedError("SERDE_FAILED", message, { cause }));
+  }
+  if (isPromiseLike(state)) throw notSynchronous(state);
+  return state;
+}
+
+/** A misspelled or undefined option would leave the state without its deadline. */
+function durationOf(options: SetStateOptions): number {
+  const names = Object.keys(Object(options) as object);
+  if (names.length !== 1 || names[0] !== "expiresInMs") {
+    throw misuse("the third argument of states.set must be { expiresInMs }, or left out");
+  }
+  const { expiresInMs: ms } = options;
+  if (typeof ms === "number" && ms > 0 && ms <= EXPIRES_IN_MS_MAX) return Math.ceil(ms);
+  throw misuse(`expiresInMs must be a duration from 1 to ${EXPIRES_IN_MS_MAX}, not ${String(ms)}`);
 }
 
 function misuse(message: string): CodedError {

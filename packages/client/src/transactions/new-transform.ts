@@ -1,16 +1,18 @@
 import { assert, type CodedError } from "@stratalog/base";
 import { takeOptions } from "../core/options/option-check.ts";
+import type { Deserializer } from "../core/serdes/serde.ts";
 import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import type { DeadLetterSink } from "../groups/dead-letter-sink.ts";
 import { HandlerRun, type HandlerRunOptions } from "../groups/handler-run.ts";
 import type { PartitionOwner } from "../groups/partition-owner.ts";
 import type { RecordHandler } from "../groups/run-options.ts";
 import { PRODUCER_OPTIONS } from "../produce/producer-options.ts";
-import { Scope } from "../runtime/scope.ts";
 import { Tracer } from "../tracing/tracer.ts";
+import { GroupsInFront } from "./core/groups-in-front.ts";
+import type { OnExpiry } from "./expiry-calls.ts";
+import { InputHeaders, recordTimeMs } from "./input-header.ts";
+import { newStates } from "./new-states.ts";
 import { OutputEncoder } from "./output-encoder.ts";
-import { StateKeeper } from "./state-keeper.ts";
-import { statesSerde, statesSettings } from "./states-options.ts";
 import { Transform } from "./transform.ts";
 import { TransformHandler } from "./transform-handler.ts";
 import { checkTransform, type TransformOptions } from "./transform-options.ts";
@@ -27,6 +29,7 @@ export function newTransform<Key, Value>(
   deps: {
     readonly run: RunDependencies<Key, Value>;
     readonly consumer: ConsumerSettings;
+    readonly keySerde: Deserializer<Key> | undefined;
     readonly owner: PartitionOwner;
     readonly onDoubt: (error: CodedError) => void;
   },
@@ -36,24 +39,25 @@ export function newTransform<Key, Value>(
   const commitIntervalMs = checkTransform({ ...options, producer }, consumer);
   const { committer, reading } = owner;
   assert(committer !== undefined, "a member of a group has a committer");
-  const encoder = new OutputEncoder(producer, Tracer.of(run.cluster));
-  const handler = new TransformHandler(options.handler as RecordHandler<Key, Value>, encoder);
+  const inFront = new GroupsInFront(committer.groupId);
+  const encoder = new OutputEncoder(producer, new InputHeaders(inFront), Tracer.of(run.cluster));
+  const handler = new TransformHandler(options.handler as RecordHandler<unknown, unknown>, encoder);
   const { key: _key, value: _value, ...sending } = producer;
   const states =
     options.states &&
-    new StateKeeper(
-      {
-        ...statesSettings(options.states, consumer, run.settings),
-        cluster: run.cluster,
-        scope: new Scope("consumer", run.cluster.environment.timers, run.scope),
-        table: run.table,
-        group: committer.groupId,
-        flush: (): Promise<void> => transform.flush(),
-        onLoaded: (): void => reader.proceed(),
-        onFailure: (error): void => reader.fail(error),
-      },
-      statesSerde(options.states),
-    );
+    newStates(options.states, {
+      run,
+      consumer,
+      group: committer.groupId,
+      keySerde: deps.keySerde,
+      onExpiry: options.onExpiry as OnExpiry | undefined,
+      inFront,
+      handler,
+      encoder,
+      flush: (): Promise<void> => transform.flush(),
+      onLoaded: (): void => reader.proceed(),
+      onFailure: (error): void => reader.fail(error),
+    });
   const transform: Transform = new Transform(run.cluster, {
     scope: run.scope,
     reading,
@@ -70,8 +74,9 @@ export function newTransform<Key, Value>(
     ...run,
     handler: (record, context) => {
       transform.blocks.watch();
-      if (states === undefined) return handler.handle(record, context);
-      return states.attempt(record, context, handler.handle);
+      if (states === undefined)
+        return handler.handle(record, context, recordTimeMs(record, inFront));
+      return states.records.attempt(record, context);
     },
     deadLetters: run.deadLetters && handler.lettersOf(run.deadLetters, reading),
     results: transform,

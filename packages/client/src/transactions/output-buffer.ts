@@ -8,6 +8,8 @@ export interface Outputs extends ReadonlyArray<EncodedOutput> {
   readonly onCommitted?: () => void;
   /** Why the input became a dead letter. */
   readonly handlerError?: unknown;
+  /** Whether some are results of `onExpiry`, for whose refusal no record is to blame. */
+  readonly hasExpiries?: boolean;
 }
 
 /** The outputs of the record at `offset`. */
@@ -35,6 +37,11 @@ export class OutputBuffer {
 
   get sizeBytes(): number {
     return this.#sizeBytes;
+  }
+
+  /** Whether nothing has entered since the last `cut`. */
+  get isEmpty(): boolean {
+    return this.#firstOffsets.size === 0;
   }
 
   isFull(limitBytes: number): boolean {

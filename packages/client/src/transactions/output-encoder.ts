@@ -10,6 +10,7 @@ import {
   type RecordEncoding,
 } from "../produce/producer-record.ts";
 import type { Tracer } from "../tracing/tracer.ts";
+import type { InputHeaders } from "./input-header.ts";
 
 /** A record to send whose key and value are bytes of its own. */
 export type EncodedOutput = ProducerRecord<Uint8Array, Uint8Array>;
@@ -23,9 +24,11 @@ const NO_OUTPUTS: readonly EncodedOutput[] = [];
 export class OutputEncoder {
   readonly #encoding: RecordEncoding<unknown, unknown>;
   readonly #input = emptyInput();
+  readonly #inputHeaders: InputHeaders;
   readonly #tracer: Tracer | undefined;
 
-  constructor({ key, value }: ProducerOptions, tracer?: Tracer) {
+  constructor({ key, value }: ProducerOptions, inputHeaders: InputHeaders, tracer?: Tracer) {
+    this.#inputHeaders = inputHeaders;
     this.#tracer = tracer;
     this.#encoding = {
       key,
@@ -36,29 +39,55 @@ export class OutputEncoder {
     };
   }
 
-  /** A promise only where a serde answers with one. Fails as `Producer.send` would. */
-  encode(result: unknown): readonly EncodedOutput[] | Promise<readonly EncodedOutput[]> {
+  /**
+   * A promise only where a serde answers with one. Fails as `Producer.send` would. `timeMs` is the
+   * time of the input.
+   */
+  encode(
+    result: unknown,
+    timeMs: number,
+  ): readonly EncodedOutput[] | Promise<readonly EncodedOutput[]> {
     if (result === undefined || result === null) return NO_OUTPUTS;
     const records: readonly unknown[] = Array.isArray(result) ? result : [result];
-    const outputs = records.map((record) => this.#encodeTraced(checked(record)));
+    const outputs = records.map((record) => this.#encodeTraced(checked(record), timeMs));
     if (!outputs.some((each) => each instanceof Promise)) return outputs as EncodedOutput[];
     return Promise.all(outputs.map(async (each) => await each));
   }
 
   /** An output gets its trace context here, because it is sent outside its handler's span. */
-  #encodeTraced(record: ProducerRecord): EncodedOutput | Promise<EncodedOutput> {
-    if (this.#tracer === undefined) return this.#encodeOne(record);
-    return this.#tracer.create(record, (traced) => this.#encodeOne(traced));
+  #encodeTraced(record: ProducerRecord, timeMs: number): EncodedOutput | Promise<EncodedOutput> {
+    if (this.#tracer === undefined) return this.#encodeOne(record, timeMs);
+    return this.#tracer.create(record, (traced) => this.#encodeOne(traced, timeMs));
   }
 
-  #encodeOne(record: ProducerRecord): EncodedOutput | Promise<EncodedOutput> {
+  #encodeOne(record: ProducerRecord, timeMs: number): EncodedOutput | Promise<EncodedOutput> {
     const input = this.#input;
     const promised = encodeRecord(record, this.#encoding, input, record.topic);
-    if (promised !== undefined) return handled(promised.then((each) => outputOf(record, each)));
+    if (promised !== undefined) {
+      return handled(promised.then((each) => this.#outputOf(record, each, timeMs)));
+    }
     // The handler or a serde may use its buffers again.
     if (typeof record.key !== "string" || this.#encoding.key) input.key = copy(input.key);
     if (typeof record.value !== "string" || this.#encoding.value) input.value = copy(input.value);
-    return outputOf(record, input);
+    return this.#outputOf(record, input, timeMs);
+  }
+
+  #outputOf(record: ProducerRecord, input: RecordInput, timeMs: number): EncodedOutput {
+    const { key, value, headers = [] } = input;
+    const timestampMs = record.timestamp === undefined ? undefined : input.timestampMs;
+    const own = headers.map((header) => ({ key: header.key, value: copy(header.value) }));
+    const output: { -readonly [Field in keyof EncodedOutput]: EncodedOutput[Field] } = {
+      topic: record.topic,
+      key,
+      value,
+      headers: this.#inputHeaders.addTo(own, timestampMs ?? timeMs),
+    };
+    if (record.partition !== undefined) output.partition = record.partition;
+    if (record.id !== undefined) output.id = record.id;
+    if (record.keepIdHeader !== undefined) output.keepIdHeader = record.keepIdHeader;
+    // The producer reads the time again, and would refuse some numbers that came from a Date.
+    if (timestampMs !== undefined) output.timestamp = new Date(timestampMs);
+    return output;
   }
 }
 
@@ -69,26 +98,6 @@ function checked(record: unknown): ProducerRecord {
   }
   const message = "a handler of transform must return records with a topic, or nothing";
   throw new CodedError("INVALID_REQUEST", message);
-}
-
-function outputOf(record: ProducerRecord, input: RecordInput): EncodedOutput {
-  const { key, value, headers, timestampMs } = input;
-  const output: { -readonly [Field in keyof EncodedOutput]: EncodedOutput[Field] } = {
-    topic: record.topic,
-    key,
-    value,
-  };
-  if (record.partition !== undefined) output.partition = record.partition;
-  if (record.id !== undefined) output.id = record.id;
-  if (record.keepIdHeader !== undefined) output.keepIdHeader = record.keepIdHeader;
-  if (record.timestamp !== undefined && timestampMs !== undefined) {
-    // The producer reads the time again, and would refuse some numbers that came from a Date.
-    output.timestamp = new Date(timestampMs);
-  }
-  if (headers !== undefined && headers.length > 0) {
-    output.headers = headers.map((header) => ({ key: header.key, value: copy(header.value) }));
-  }
-  return output;
 }
 
 /** Small copies come from Buffer's pool, which is cheaper than memory of their own. */

@@ -107,9 +107,10 @@ function namingInput({ position, offset, outputs }: RecordOutputs, cause: CodedE
   const { code, message, details, outcomeUnknown } = cause;
   if (code === "TRANSACTION_ABORTED" || code === "PRODUCER_FENCED") return cause;
   const input = `${partitionName(position)} at offset ${offset}`;
+  const result = `a result ${outputs.hasExpiries ? "of onExpiry or the handler near" : "for"} ${input}`;
   const place = { inputTopic: position.topic, inputPartition: position.partition };
   const failure = outcomeUnknown ? "was not acknowledged" : "was not stored";
-  const error = new CodedError(code, `a result for ${input} ${failure}: ${message}`, {
+  const error = new CodedError(code, `${result} ${failure}: ${message}`, {
     cause,
     details: { ...details, ...place, inputOffset: offset },
     outcomeUnknown,

@@ -14,8 +14,8 @@ const WANTED = {
 vi.mock("../groups/start-offsets.ts");
 vi.mock("../connection/list-offsets.ts", () => ({ listOffsets: async () => [] }));
 vi.mock("../replay/newest-topic.ts", () => ({ wholeTopic: async () => TOPIC }));
-vi.mock("./states-topic.ts", () => ({
-  openStatesTopic: async () => TOPIC,
+vi.mock("./states-topic.ts", () => ({ openStatesTopic: async () => TOPIC }));
+vi.mock("./state-reader.ts", () => ({
   loadStates: () => Promise.reject(staleStates(WANTED, "they are ahead")),
 }));
 
@@ -28,7 +28,7 @@ function loadAhead(before: number, after: number) {
       metadata: new Map([["in/0", basisText(basis)]]),
     });
   }
-  return loadCheckedStates({}, WANTED, new AbortController().signal);
+  return loadCheckedStates({ time: { nowMs: () => 0 } }, WANTED, new AbortController().signal);
 }
 
 it("refuses states that are ahead of the group's offset", async () => {

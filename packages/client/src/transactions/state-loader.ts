@@ -8,6 +8,7 @@ import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import { fetchStored } from "../groups/start-offsets.ts";
 import { wholeTopic } from "../replay/newest-topic.ts";
+import { notesIn, type OffsetNotes } from "./core/offset-notes.ts";
 import { StateTable } from "./core/state-table.ts";
 import {
   basisMismatch,
@@ -37,6 +38,7 @@ export interface LoadedStates {
   readonly bases: readonly Omit<StatesBasis, "offset">[];
   /** Whether a transform with states has committed an offset of the partition. */
   readonly hasBegun: boolean;
+  readonly notes: OffsetNotes;
 }
 
 /** What the group has committed in one input. */
@@ -116,9 +118,9 @@ async function loadAt(
       : `the input ${known[at]?.name} is new, or the group's offset in it was moved`;
     if (hasBegun && why !== undefined) throw staleStates(wanted, why);
   }
-  const table = new StateTable(
-    idleMs === undefined ? undefined : { idleMs, inputCount: inputs.length },
-  );
+  const notes = notesIn(offsets.find(({ metadata }) => hasBasis(metadata))?.metadata ?? "");
+  const sinceMs = notes.idleSinceMs ?? Math.floor(cluster.time.nowMs());
+  const table = new StateTable(idleMs === undefined ? undefined : { idleMs, sinceMs });
   const offsetSum = hasBegun ? offsets.reduce((sum, { offset }) => sum + offset, 0) : Infinity;
   const place = { topic, partition, signal };
   if ((await earliestOf(cluster, place, signal)) > 0) {
@@ -131,7 +133,7 @@ async function loadAt(
   for (const { input, offset } of hasBegun ? [] : offsets) {
     await checkStart(cluster, { ...wanted, input, start: Math.max(offset, input.start) }, signal);
   }
-  return { table, bases, hasBegun };
+  return { table, bases, hasBegun, notes };
 }
 
 /**

@@ -6,8 +6,11 @@ import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import type { PartitionTable } from "../groups/partition-table.ts";
 import type { Scope } from "../runtime/scope.ts";
+import type { GroupsInFront } from "./core/groups-in-front.ts";
+import { notesIn, type OffsetNotes } from "./core/offset-notes.ts";
 import type { StateTable } from "./core/state-table.ts";
 import { basisText, GROWN, MOVED, staleStates } from "./core/states-basis.ts";
+import type { DeadlineClock } from "./deadline-clock.ts";
 import type { EncodedOutput } from "./output-encoder.ts";
 import { type LoadedStates, loadCheckedStates } from "./state-loader.ts";
 import { stateOutputs } from "./state-records.ts";
@@ -24,6 +27,8 @@ export interface StatesContext {
   readonly inputTopics: readonly string[];
   readonly topic: string;
   readonly idleMs: number | undefined;
+  readonly clock: DeadlineClock;
+  readonly inFront: GroupsInFront;
   readonly from: ConsumerSettings["from"];
   /** How long the group may take to give this member the same partition of every input. */
   readonly rebalanceTimeoutMs: number;
@@ -38,6 +43,8 @@ export class StatePartition {
   inputs: readonly PartitionPosition[] = [];
   /** Whether the states depend on the offsets, so that those must not be moved any more. */
   hasBegun = false;
+  /** As the last commit has stored them. */
+  notes: OffsetNotes = notesIn("");
   readonly #context: StatesContext;
   readonly #dropped = new AbortController();
   #loaded: LoadedStates | undefined;
@@ -53,6 +60,16 @@ export class StatePartition {
 
   get isDropped(): boolean {
     return this.#dropped.signal.aborted;
+  }
+
+  /** Aborts when the states are dropped. */
+  get signal(): AbortSignal {
+    return this.#dropped.signal;
+  }
+
+  /** Whether none of its inputs is paused, or is being handed over. */
+  get isActive(): boolean {
+    return this.inputs.every((input) => this.#context.table.isActive(input));
   }
 
   /**
@@ -97,6 +114,8 @@ export class StatePartition {
       if (this.#loaded === undefined) await scope.sleep(OUTAGE_PAUSE_MS, signal);
     }
     this.hasBegun = this.#loaded?.hasBegun === true;
+    this.notes = this.#loaded?.notes ?? this.notes;
+    this.#context.inFront.add(this.notes.after);
   }
 
   drop(): void {
@@ -125,8 +144,8 @@ export class StatePartition {
 
   /** The records of the changes up to the inputs' `passed` offsets. */
   takeOutputs(): readonly EncodedOutput[] {
-    const { topic, group, idleMs } = this.#context;
-    const place = { topic, partition: this.partition, keepsTimes: idleMs !== undefined };
+    const { topic, group } = this.#context;
+    const place = { topic, partition: this.partition };
     const offsetSum = this.inputs.reduce((sum, { passed }) => sum + passed, 0);
     return stateOutputs(place, this.states.takeChanges(), [group, offsetSum]);
   }

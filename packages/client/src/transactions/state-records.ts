@@ -1,12 +1,18 @@
 import { decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
+import type { RecordHeader } from "@stratalog/record-batch";
 import { bytesInPlace, type ConsumedRecord } from "../core/consumed-record.ts";
 import type { StateRecord } from "./core/state-table.ts";
+import { type KeyUse, type StoredState, valueOf } from "./core/stored-key.ts";
 import type { EncodedOutput } from "./output-encoder.ts";
 
 /** The most that one state takes, with its key and name. */
 export const STATE_BYTES_MAX = 1_000_000;
 /** The last record of each transaction and partition names its writer in this header. */
 export const WRITER_HEADER = "stratalog.states";
+/** A state with a deadline: the time of its record, when that was handled, and the duration. */
+const DEADLINE_HEADER = "stratalog.deadline";
+/** With `idleMs`: the time of the key's last record, when that was handled, and the slack. */
+const USE_HEADER = "stratalog.used";
 /** Begins the text of a key that is not UTF-8. No decoded text has a lone surrogate. */
 const BINARY = "\ud800";
 
@@ -20,6 +26,13 @@ export function keyTextOf(record: ConsumedRecord<unknown, unknown>): string | un
   const bytes = text?.includes("\uFFFD") === true ? bytesInPlace(record, "key") : null;
   if (bytes === null) return text ?? undefined;
   return decodeUtf8Strict(bytes) ?? BINARY + encodeBase64(bytes);
+}
+
+/** The key that `keyTextOf` has given this text for. */
+export function keyBytesOf(key: string): Uint8Array {
+  return key.startsWith(BINARY)
+    ? Buffer.from(key.slice(BINARY.length), "base64")
+    : Buffer.from(key);
 }
 
 /** A state's bytes in the form in which a table keeps them. */
@@ -39,28 +52,59 @@ export function stateIn(record: ConsumedRecord): StateRecord | undefined {
   if (!Array.isArray(parts) || typeof parts[1] !== "string") return undefined;
   const [given, name] = parts as [string | { base64?: string } | null, string];
   const bytes = bytesInPlace(record, "value");
-  const value = bytes && storedValueOf(bytes);
   const key = typeof given === "string" ? given : BINARY + given?.base64;
-  return { key, name, value, timeMs: record.timestamp };
+  if (bytes === null) return { key, name, state: null, use: undefined };
+  return { key, name, state: withDeadline(storedValueOf(bytes), record), use: useIn(record) };
 }
 
-/** The records that store changed states. Without `keepsTimes` they get the present time. */
+function withDeadline(value: string, record: ConsumedRecord): StoredState {
+  const times = timesIn(record, DEADLINE_HEADER);
+  if (times === undefined) return value;
+  const [timeMs, handledMs, durationMs] = times;
+  return { value, atMs: timeMs + durationMs, dueMs: handledMs + durationMs, durationMs };
+}
+
+function useIn(record: ConsumedRecord): KeyUse | undefined {
+  const times = timesIn(record, USE_HEADER);
+  return times && { timeMs: times[0], handledMs: times[1], slackMs: times[2] };
+}
+
+function timesIn(record: ConsumedRecord, name: string): [number, number, number] | undefined {
+  const header = record.header(name);
+  return header === undefined ? undefined : (JSON.parse(header) as [number, number, number]);
+}
+
+/** The records that store changed states. */
 export function stateOutputs(
-  place: { readonly topic: string; readonly partition: number; readonly keepsTimes: boolean },
+  { topic, partition }: { readonly topic: string; readonly partition: number },
   changes: readonly StateRecord[],
   writer: StatesWriter,
 ): readonly EncodedOutput[] {
-  const { topic, partition, keepsTimes } = place;
-  return changes.map(({ key, name, value, timeMs }, index) => {
+  return changes.map((change, index) => {
+    const { key, name, state } = change;
     const shown = key.startsWith(BINARY) ? { base64: key.slice(BINARY.length) } : key;
-    const output: { -readonly [Field in keyof EncodedOutput]: EncodedOutput[Field] } = {
+    const headers = timeHeaders(change);
+    if (index === changes.length - 1) headers.push(headerOf(WRITER_HEADER, JSON.stringify(writer)));
+    return {
       topic,
       partition,
       key: Buffer.from(JSON.stringify([shown, name])),
-      value: value === null ? null : Buffer.from(value, "latin1"),
+      value: state === null ? null : Buffer.from(valueOf(state), "latin1"),
+      headers,
     };
-    if (keepsTimes) output.timestamp = new Date(timeMs);
-    if (index === changes.length - 1) output.headers = { [WRITER_HEADER]: JSON.stringify(writer) };
-    return output;
   });
 }
+
+function timeHeaders({ state, use }: StateRecord): RecordHeader[] {
+  if (state === null) return [];
+  if (typeof state !== "string") {
+    const { atMs, dueMs, durationMs } = state;
+    return [
+      headerOf(DEADLINE_HEADER, `[${atMs - durationMs},${dueMs - durationMs},${durationMs}]`),
+    ];
+  }
+  if (use === undefined) return [];
+  return [headerOf(USE_HEADER, `[${use.timeMs},${use.handledMs},${use.slackMs}]`)];
+}
+
+const headerOf = (key: string, text: string): RecordHeader => ({ key, value: Buffer.from(text) });

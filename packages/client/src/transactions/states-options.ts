@@ -16,11 +16,32 @@ export interface TransformStatesOptions<State = unknown> {
   /** Converts a state to bytes and back, without promises. Default: `json()`. */
   readonly value?: Serde<State>;
   /**
-   * Removes the states of a key that has had no record for longer than this, in milliseconds. Time
-   * is measured by the timestamps of the partition's records, so an outage removes nothing.
-   * Default: states stay until they are deleted.
+   * Removes the states of a key that has had no record for longer than this, in milliseconds. It
+   * passes as a deadline does, so an outage removes nothing. A key that has a state with a deadline
+   * is not idle. Default: states stay until they are deleted.
    */
   readonly idleMs?: number;
+}
+
+/** The options of {@link TransformStates.set}. */
+export interface SetStateOptions {
+  /**
+   * Gives the state a deadline, this many milliseconds after the time of the record. The state is
+   * then removed, and passed to `onExpiry`. That may happen late, but never early.
+   */
+  readonly expiresInMs: number;
+}
+
+/** What `onExpiry` of {@link Consumer.transform} gets. */
+export interface ExpiredState<Key = Uint8Array, State = unknown> {
+  /** The key of the state, decoded by the consumer's serde. */
+  readonly key: Key;
+  /** The name of the state. */
+  readonly name: string;
+  /** Its last value. */
+  readonly state: State;
+  /** The deadline, in milliseconds since 1970. */
+  readonly timestamp: number;
 }
 
 /**
@@ -30,15 +51,18 @@ export interface TransformStatesOptions<State = unknown> {
 export interface TransformStates<State = unknown> {
   /** Returns a copy of a state, so a change to it counts only once you `set` it. */
   get(name: string): State | undefined;
-  /** Stores a state as it is now. It may take up to 1 MB, and must not be null. */
-  set(name: string, value: State): void;
-  /** Removes a state, if there is one. */
+  /**
+   * Stores a state as it is now. It may take up to 1 MB, and must not be null. The call also
+   * replaces the state's deadline, so without `options` the state has none.
+   */
+  set(name: string, value: State, options?: SetStateOptions): void;
+  /** Removes a state and its deadline, if there is one. */
   delete(name: string): void;
   /** Returns copies of all states of the key, in ascending order of their names. */
   entries(): [name: string, state: State][];
 }
 
-/** The second argument of a handler of {@link Consumer.transform}. */
+/** The second argument of `handler` and `onExpiry` in {@link Consumer.transform}. */
 export interface TransformContext<State = unknown> extends HandlerContext {
   /** The states of the record's key. It exists only with the option `states`. */
   readonly states: TransformStates<State>;

@@ -4,7 +4,7 @@ import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { DeadLetterSink, Failure } from "../groups/dead-letter-sink.ts";
-import type { RecordHandler } from "../groups/run-options.ts";
+import type { HandlerContext, RecordHandler } from "../groups/run-options.ts";
 import type { Scope } from "../runtime/scope.ts";
 import type { Outputs, RecordOutputs } from "./output-buffer.ts";
 import type { OutputEncoder } from "./output-encoder.ts";
@@ -13,29 +13,50 @@ import type { OutputEncoder } from "./output-encoder.ts";
 const OWN_FAULTS: readonly ErrorCode[] = ["MESSAGE_TOO_LARGE", "INVALID_REQUEST", "INVALID_TOPIC"];
 const REFUSALS_MAX = 10_000;
 
+/** Errors that no record is to blame for, and records whose attempt has failed in `onExpiry`. */
+const excused = new WeakSet<object>();
+
+/** Makes an error end the transform, where it would otherwise turn a good record into a dead letter. */
+export function excuse(error: CodedError): CodedError {
+  excused.add(error);
+  return error;
+}
+
+/** The same for any failure of a record's attempt, its timeout included, until `step` has succeeded. */
+export async function excuseUntil<Result>(record: object, step: Promise<Result>): Promise<Result> {
+  excused.add(record);
+  const result = await step;
+  excused.delete(record);
+  return result;
+}
+
 /** Turns a record into outputs: those of the application's handler, or its dead letter. */
-export class TransformHandler<Key, Value> {
-  readonly #handler: RecordHandler<Key, Value>;
+export class TransformHandler {
+  readonly #handler: RecordHandler<unknown, unknown>;
   readonly #encoder: OutputEncoder;
   /** Why a broker has refused an output, by the place of its input. */
   readonly #refusals = new Map<string, CodedError>();
   /** The places of inputs whose dead letters were too large with a stack. */
   readonly #largeLetters = new Set<string>();
 
-  constructor(handler: RecordHandler<Key, Value>, encoder: OutputEncoder) {
+  constructor(handler: RecordHandler<unknown, unknown>, encoder: OutputEncoder) {
     this.#handler = handler;
     this.#encoder = encoder;
   }
 
-  readonly handle: RecordHandler<Key, Value> = (record, context) => {
+  handle(
+    record: ConsumedRecord<unknown, unknown>,
+    context: HandlerContext,
+    timeMs: number,
+  ): Outputs | PromiseLike<Outputs> {
     if (this.#refusals.size > 0) {
       const refusal = this.#refusals.get(`${partitionName(record)}@${record.position}`);
       if (refusal !== undefined) throw refusal;
     }
     const result = this.#handler(record, context);
-    if (!isPromiseLike(result)) return this.#encoder.encode(result);
-    return result.then((each) => this.#encoder.encode(each));
-  };
+    if (!isPromiseLike(result)) return this.#encoder.encode(result, timeMs);
+    return result.then((each) => this.#encoder.encode(each, timeMs));
+  }
 
   /** Makes a refused output the failure of its record's next attempt, if it is that record's fault. */
   readonly blame = ({ position, offset, outputs }: RecordOutputs, error: CodedError): boolean => {
@@ -43,7 +64,7 @@ export class TransformHandler<Key, Value> {
     const isDeadLetter = outputs.onCommitted !== undefined;
     if (isDeadLetter) return error.code === "MESSAGE_TOO_LARGE" && this.#dropStack(place);
     const isTopicsFault = error.details["subcode"] === SUBCODE.settingMissing;
-    if (isTopicsFault || !OWN_FAULTS.includes(error.code)) return false;
+    if (isTopicsFault || outputs.hasExpiries || !OWN_FAULTS.includes(error.code)) return false;
     makeRoom(this.#refusals, REFUSALS_MAX);
     this.#refusals.set(place, error);
     return true;
@@ -63,6 +84,7 @@ export class TransformHandler<Key, Value> {
       record: ConsumedRecord<unknown, unknown>,
       failure: Failure,
     ): Promise<Outputs> => {
+      if (excused.has(record) || excused.has(Object(failure.error) as object)) throw failure.error;
       const omitsStack = this.#largeLetters.has(`${partitionName(record)}@${record.position}`);
       for (;;) {
         try {

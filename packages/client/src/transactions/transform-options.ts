@@ -1,13 +1,14 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
-import { numberFrom, objectWith } from "../core/options/option-kind.ts";
+import { aFunction, numberFrom, objectWith } from "../core/options/option-kind.ts";
 import type { Uninferred } from "../core/uninferred.ts";
 import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import { RUN_OPTIONS, type RunOptions } from "../groups/run-options.ts";
 import { outsideProducer, type ProducerOptions } from "../produce/producer-options.ts";
 import type { ProducerRecord } from "../produce/producer-record.ts";
 import {
+  type ExpiredState,
   STATES_OPTIONS,
   type TransformContext,
   type TransformStatesOptions,
@@ -47,6 +48,17 @@ export interface TransformOptions<
   readonly producer?: ProducerOptions<OutKey, OutValue>;
   /** Gives the handler states for each key, which are committed together with its results. */
   readonly states?: TransformStatesOptions<State>;
+  /**
+   * Called when the deadline of a state has passed, and the state is removed. Its results and its
+   * changes of the key's states are committed exactly once. `retry`, `timeoutMs` and `concurrency`
+   * apply to it too, but if it fails permanently, the transform ends.
+   */
+  readonly onExpiry?: (
+    expired: ExpiredState<Key, State>,
+    context: TransformContext<State>,
+  ) =>
+    | TransformResult<Uninferred<KeyInput>, Uninferred<ValueInput>>
+    | PromiseLike<TransformResult<Uninferred<KeyInput>, Uninferred<ValueInput>>>;
 }
 
 const COMMIT_INTERVAL_MS = 100;
@@ -60,13 +72,19 @@ export const TRANSFORM_OPTIONS: OptionSetOf<TransformOptions> = {
     commitIntervalMs: { kind: numberFrom(0, 3_600_000) },
     producer: { kind: objectWith("an object") },
     states: { kind: objectWith("an object"), parts: STATES_OPTIONS },
+    onExpiry: { kind: aFunction },
   },
   mistakes: outsideProducer(),
 };
 
 /** The interval of commits. Throws INVALID_CONFIG for options that contradict exactly once. */
 export function checkTransform(
-  options: { readonly commitIntervalMs?: number; readonly producer: ProducerOptions },
+  options: {
+    readonly commitIntervalMs?: number;
+    readonly producer: ProducerOptions;
+    readonly states?: unknown;
+    readonly onExpiry?: unknown;
+  },
   consumer: ConsumerSettings,
 ): number {
   const timeoutMs = options.producer.transactionTimeoutMs ?? TRANSACTION_TIMEOUT_MS;
@@ -76,6 +94,7 @@ export function checkTransform(
   };
   if (consumer.assign !== undefined) refuse("the consumer needs group and topics, not assign");
   if (consumer.commit === "before") refuse('the consumer must not have commit: "before"');
+  if (options.onExpiry && !options.states) refuse("onExpiry needs the option states");
   if (commitIntervalMs > timeoutMs / 2) {
     refuse(`commitIntervalMs must be at most half of transactionTimeoutMs, ${timeoutMs}`);
   }

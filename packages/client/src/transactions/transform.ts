@@ -1,10 +1,11 @@
-import { CodedError, type ErrorCode } from "@stratalog/base";
+import { CodedError, type ErrorCode, present } from "@stratalog/base";
 import { backoffMs, RETRY_BACKOFF } from "../connection/core/backoff.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { Committer } from "../groups/committer.ts";
+import type { ConsumerStatus } from "../groups/consumer-status.ts";
 import type { PartitionTable } from "../groups/partition-table.ts";
 import type { ResultSink } from "../groups/result-sink.ts";
 import { fetchStored } from "../groups/start-offsets.ts";
@@ -12,10 +13,13 @@ import { RecordProducer } from "../produce/record-producer.ts";
 import type { ProducerOptions } from "../produce/producer-options.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { BlockWatch } from "./block-watch.ts";
+import type { ExpirySink } from "./expiry-runner.ts";
+import type { StateParts } from "./new-states.ts";
 import { OutputBuffer, type Outputs } from "./output-buffer.ts";
 import { type Blame, OutputWriter } from "./output-writer.ts";
 import type { RunningTransaction } from "./running-transaction.ts";
-import type { StateKeeper } from "./state-keeper.ts";
+import type { StatePartition } from "./state-partition.ts";
+import type { RecordEffects } from "./stateful-handler.ts";
 import { TransactionRunner } from "./transaction-runner.ts";
 
 /** The run of handlers whose results a transform sends. */
@@ -41,7 +45,7 @@ export interface TransformDependencies {
   readonly producer: Omit<ProducerOptions, "key" | "value">;
   readonly commitIntervalMs: number;
   readonly blame: Blame;
-  readonly states: StateKeeper | undefined;
+  readonly states: StateParts | undefined;
   /** The offsets of the consumer are in doubt, so it must not be read again. */
   readonly onDoubt: (error: CodedError) => void;
 }
@@ -84,7 +88,7 @@ const FULL_QUEUE_BACKOFF = { ...RETRY_BACKOFF, maxMs: 5_000 };
  * A transaction needs many turns of the event loop, and would time out among handlers that block
  * it. So after such a block no handler starts until the results so far are committed.
  */
-export class Transform implements ResultSink {
+export class Transform implements ResultSink, ExpirySink {
   readonly #cluster: Cluster;
   readonly #deps: TransformDependencies;
   readonly #runner: TransactionRunner;
@@ -131,26 +135,39 @@ export class Transform implements ResultSink {
     return this.#deps.states !== undefined;
   }
 
+  get waitingFor(): ConsumerStatus["waitingFor"] {
+    return this.#hasEnded ? undefined : this.#deps.states?.front.waitingFor;
+  }
+
   get isFull(): boolean {
     if (this.#holdCount > 0 || this.#buffer.isFull(this.#limitBytes)) return true;
-    const { states } = this.#deps;
-    return states !== undefined && (states.isLoading || states.changedBytes >= this.#limitBytes);
+    const owned = this.#deps.states?.owned;
+    return owned !== undefined && (owned.isLoading || owned.changedBytes >= this.#limitBytes);
   }
 
   begin(position: PartitionPosition): void {
-    this.#deps.states?.begin(position);
+    this.#deps.states?.owned.begin(position);
   }
 
   finish(record: ConsumedRecord<unknown, unknown>, result: unknown): unknown {
-    return this.#deps.states?.finish(record, result) ?? result;
+    return this.#deps.states?.records.finish(record, result as RecordEffects | Outputs) ?? result;
   }
 
   add(position: PartitionPosition, offset: number, result: unknown): void {
     const { states } = this.#deps;
-    const outputs = states?.pass(position, result) ?? (result as Outputs);
+    const outputs = states?.records.pass(position, result as RecordEffects) ?? (result as Outputs);
+    this.#addOutputs(position, offset, outputs);
+  }
+
+  addExpiry({ inputs }: StatePartition, outputs: Outputs): void {
+    const position = present(inputs[0], "an input of loaded states");
+    this.#addOutputs(position, position.passed, outputs);
+  }
+
+  #addOutputs(position: PartitionPosition, offset: number, outputs: Outputs): void {
     if (outputs.length > 0) this.#buffer.add({ position, offset, outputs });
     // A record without outputs may have changed states, or have read some that are taken back.
-    else if (states !== undefined) this.#buffer.noteEffect(position, offset);
+    else if (this.hasStates) this.#buffer.noteEffect(position, offset);
     this.#wake?.();
   }
 
@@ -169,12 +186,12 @@ export class Transform implements ResultSink {
     try {
       await this.#cluster.contact(signal);
       await committer.idle();
-      this.#deps.states?.rewindUncommitted();
+      if (this.hasStates) this.#rewindUncommitted();
       // Before the first record, so that a predecessor's transaction does not hold up the start.
       await this.#persist(() => reading.race(this.#runner.ready(reading.signal), signal));
       const committing = this.#commitAll(handlers);
       committing.catch((error: unknown) => handlers.fail(error));
-      const [outcome] = await Promise.allSettled([handlers.run()]);
+      const [outcome] = await Promise.allSettled([this.#handleAll(handlers)]);
       this.#isEnding = true;
       this.#wake?.();
       await committing;
@@ -185,18 +202,38 @@ export class Transform implements ResultSink {
       if (!reading.isClosed || (code !== "CLOSED" && code !== "OUTCOME_UNKNOWN")) throw error;
     } finally {
       this.blocks.stop();
-      this.#deps.states?.close();
+      this.#deps.states?.scope.close();
       this.#rewind(handlers);
       this.#endFlushes();
       await this.#runner.close(CLOSE_MS);
     }
   }
 
+  /** Goes back to the records that an earlier loop has read and not committed. The states lack them. */
+  #rewindUncommitted(): void {
+    const { table } = this.#deps;
+    for (const position of table.uncommitted()) {
+      const { wasSought, isBehindHole, committed, start } = position;
+      if (!wasSought && !isBehindHole) table.rewindTo(position, committed < 0 ? start : committed);
+    }
+  }
+
+  /** Runs the handlers, and beside them the expiries of silent keys. */
+  async #handleAll(handlers: Handlers): Promise<void> {
+    const { states, reading } = this.#deps;
+    const ended = new AbortController();
+    const signal = AbortSignal.any([ended.signal, reading.signal]);
+    states?.watchDeadlines(this, signal).catch((error: unknown) => {
+      if (!signal.aborted) handlers.fail(error);
+    });
+    await handlers.run().finally(() => ended.abort());
+  }
+
   async #commitAll(handlers: Handlers): Promise<void> {
     try {
       for (let failureCount = 0; ;) {
-        if (!this.#isEnding) this.#deps.states?.followAssignment();
-        if (this.#buffer.sizeBytes === 0 && this.#uncommitted().length === 0) {
+        if (!this.#isEnding) this.#lookAfterStates();
+        if (this.#buffer.isEmpty && this.#uncommitted().length === 0) {
           this.#releaseFlushes();
           if (this.#isEnding) return;
           await this.#changed(CHECK_MS);
@@ -220,6 +257,14 @@ export class Transform implements ResultSink {
     }
   }
 
+  #lookAfterStates(): void {
+    const { states } = this.#deps;
+    states?.owned.followAssignment();
+    for (const input of states?.commits.withOutdatedNotes() ?? []) {
+      this.#buffer.noteEffect(input, input.passed);
+    }
+  }
+
   /** Writes results as they come, until the input is idle, the time is over or a limit is met. */
   async #fill(open: RunningTransaction, handlers: Handlers): Promise<void> {
     const { table, committer, commitIntervalMs, states } = this.#deps;
@@ -233,11 +278,13 @@ export class Transform implements ResultSink {
       sizeBytes += this.#buffer.sizeBytes;
       const isAsked =
         this.#flushed !== undefined || this.#isEnding || outputs.refusal !== undefined;
-      const isFull = sizeBytes + (states?.changedBytes ?? 0) >= this.#limitBytes;
+      const isFull = sizeBytes + (states?.owned.changedBytes ?? 0) >= this.#limitBytes;
       isLast = isAsked || leftMs() <= 0 || isFull || table.isCaughtUp();
       const writing = outputs.write(this.#buffer.take());
       // Only the last change of each state is written.
-      const saving = isLast ? states && outputs.writeStates(states.takeOutputs()) : undefined;
+      const saving = isLast
+        ? states && outputs.writeStates(states.commits.takeOutputs())
+        : undefined;
       open.listGroup(committer.groupId);
       if (isLast) this.#claimOffsets(open);
       // After the sender has dispatched, so that the handlers work while the brokers do.
@@ -252,7 +299,14 @@ export class Transform implements ResultSink {
 
   #uncommitted(): readonly PartitionPosition[] {
     const { table, states } = this.#deps;
-    return table.uncommitted().filter((position) => states?.isReady(position) !== false);
+    const uncommitted = table.uncommitted();
+    return states ? uncommitted.filter((each) => states.owned.loadedFor(each)) : uncommitted;
+  }
+
+  /** The inputs that share the states of a partition commit and rewind together. */
+  #withJoined(positions: readonly PartitionPosition[]): readonly PartitionPosition[] {
+    const owned = this.#deps.states?.owned;
+    return [...new Set(positions.flatMap((each) => owned?.loadedFor(each)?.inputs ?? each))];
   }
 
   #isBusy(): boolean {
@@ -277,14 +331,13 @@ export class Transform implements ResultSink {
   #claimOffsets(open: RunningTransaction): void {
     const { table, committer, states } = this.#deps;
     const firstOffsets = this.#buffer.cut();
-    const moved = [...firstOffsets.keys(), ...this.#uncommitted()];
-    const positions = [...new Set(moved.flatMap((each) => states?.inputsWith(each) ?? each))];
+    const positions = this.#withJoined([...firstOffsets.keys(), ...this.#uncommitted()]);
     this.#cut = { firstOffsets, offsets: new Map(positions.map((each) => [each, each.passed])) };
     this.#flushing = this.#flushed;
     this.#flushed = undefined;
     const offsets = positions.map((position) => {
       const { topic, partition, passed: offset } = position;
-      const metadata = states?.metadataOf(position);
+      const metadata = states?.commits.takeMetadata(position);
       return { topic, partition, offset, ...(metadata !== undefined && { metadata }) };
     });
     const claim = committer.claim(offsets, { check: () => table.checkOwned(positions) });
@@ -346,7 +399,9 @@ export class Transform implements ResultSink {
     for (const [position, offset] of offsets) {
       if (stored.committed.get(partitionName(position)) !== offset) continue;
       position.markCommitted(offset);
-      this.#cut?.firstOffsets.delete(position);
+      // An expiry moves no offset, so only a new load tells whether the states have it.
+      if (this.hasStates) this.#cut?.firstOffsets.set(position, offset);
+      else this.#cut?.firstOffsets.delete(position);
       this.#outputs?.onCommitted(position);
     }
   }
@@ -357,10 +412,9 @@ export class Transform implements ResultSink {
     this.#buffer.take();
     const firstOffsets = new Map([...this.#buffer.cut(), ...(this.#cut?.firstOffsets ?? [])]);
     this.#cut = undefined;
-    const affected = [...firstOffsets.keys()].flatMap((each) => states?.inputsWith(each) ?? each);
-    for (const position of new Set(affected)) {
+    for (const position of this.#withJoined([...firstOffsets.keys()])) {
       if (table.get(position) !== position) continue;
-      states?.drop(position);
+      states?.owned.drop(position);
       handlers.lose(partitionName(position));
       table.rewindTo(position, Math.min(firstOffsets.get(position) ?? Infinity, position.passed));
     }

@@ -1,77 +1,104 @@
-import { StoredKey } from "./stored-key.ts";
+import { KeyDraft, type StateChanges } from "./key-draft.ts";
+import { KeySchedule } from "./key-schedule.ts";
+import { type KeyUse, StoredKey, type StoredState, valueOf } from "./stored-key.ts";
 
-/** A key that is only read gets a new timestamp after this share of `idleMs`. */
-const REFRESH_SHARE = 1 / 4;
-/** Each record adds at most one key, so the search for idle ones must look at more than one. */
-const SWEEP_KEYS = 4;
+/** A key that is only read is stored again after this share of `idleMs`. */
+const SLACK_SHARE = 1 / 4;
 /** About what a change takes beside its key, name and value. */
 const CHANGE_BYTES = 64;
-
-/** New values of one key's states, by name. Null deletes a state. */
-export type StateChanges = Map<string, string | null>;
 
 /** One state as the topic of the states has it. */
 export interface StateRecord {
   readonly key: string;
   readonly name: string;
-  readonly value: string | null;
-  readonly timeMs: number;
+  readonly state: StoredState | null;
+  /** Only with `idleMs`. */
+  readonly use: KeyUse | undefined;
 }
 
 /** How a table tells which keys are idle. */
 export interface IdleRule {
   readonly idleMs: number;
-  /** The number of input topics. */
-  readonly inputCount: number;
+  /** Since when the use of keys has been stored. All keys count as used at that time. */
+  readonly sinceMs: number;
+}
+
+/** The expiry of a key without a record: its draft, and the time up to which its states go. */
+export interface DueKey {
+  readonly draft: KeyDraft;
+  /** Undefined for an idle key, whose draft has deleted all states. */
+  readonly atMs: number | undefined;
 }
 
 /**
- * The states of one partition. A record's changes take three steps. They are *pending* once its
- * handler has succeeded, so that the key's next record sees them. They are *applied* when all earlier
- * records are done too, in the step in which the partition's offset passes the record. And they are
- * *taken* by the transaction that commits that offset.
+ * The states of one partition. A record's changes take four steps. Its attempt makes them in a
+ * *draft*. They are *pending* once that has succeeded, so that the key's next record sees them. They
+ * are *applied* when all earlier records are done too, in the step in which the partition's offset
+ * passes the record. And they are *taken* by the transaction that commits that offset.
  */
 export class StateTable {
   /** The size of the changes that are applied and not taken. */
   changedBytes = 0;
+  readonly idle: IdleRule | undefined;
+  readonly schedule: KeySchedule;
   readonly #keys = new Map<string, StoredKey>();
-  readonly #pending = new Map<string, StateChanges>();
+  readonly #pending = new Map<string, KeyDraft>();
+  /** The drafts of attempts that are awaited. A record's takes the place of an expiry's. */
+  readonly #running = new Map<string, KeyDraft>();
   #changed = new Map<string, StateChanges>();
-  readonly #idleMs: number | undefined;
-  /** The newest timestamp of each input. Time is that of the records, so an outage expires nothing. */
-  readonly #inputTimesMs: number[];
-  #newestMs = 0;
-  #sweep: Iterator<[string, StoredKey]> | undefined;
 
   constructor(idle?: IdleRule) {
-    this.#idleMs = idle?.idleMs;
-    this.#inputTimesMs = Array.from({ length: idle?.inputCount ?? 0 }, () => 0);
+    this.idle = idle;
+    this.schedule = new KeySchedule(idle?.idleMs);
   }
 
   /** Takes a record of the topic of the states. */
-  load({ key, name, value, timeMs }: StateRecord): void {
-    this.#newestMs = Math.max(this.#newestMs, timeMs);
-    this.#store(key, name, value, timeMs);
+  load({ key, name, state, use }: StateRecord): void {
+    const stored = this.#keys.getOrInsertComputed(key, newKey);
+    stored.set(name, state);
+    if (state !== null && typeof state !== "string") {
+      stored.timeMs = Math.max(stored.timeMs, state.atMs - state.durationMs);
+    }
+    if (state !== null && this.idle !== undefined) {
+      const { sinceMs } = this.idle;
+      const isKnown = use !== undefined && use.handledMs >= sinceMs;
+      if (isKnown) stored.timeMs = Math.max(stored.timeMs, use.timeMs);
+      stored.use = isKnown ? use : { timeMs: sinceMs, handledMs: sinceMs, slackMs: 0 };
+      stored.storedUse = stored.use;
+    }
+    this.#place(key, stored);
   }
 
-  /** The applied value of a state. */
-  get(key: string, name: string): string | undefined {
-    return this.#keys.get(key)?.get(name);
+  /** Begins an attempt for a record. */
+  draft(key: string, nowMs: number): KeyDraft {
+    if (this.#running.size > 0) this.#running.delete(key);
+    return new KeyDraft(key, nowMs, this.#keys.get(key), this.#pending.get(key));
   }
 
-  /** The names of a key's states once `changes` are applied, in ascending order. */
-  names(key: string, changes: StateChanges | undefined): readonly string[] {
-    const names = new Set([...(this.#keys.get(key)?.names() ?? []), ...(changes?.keys() ?? [])]);
-    return [...names].filter((name) => changes?.get(name) !== null).toSorted();
+  /** Begins an attempt for an expiry. Undefined if the key is not due, or a record has it. */
+  draftIfDue(key: string, dueByMs: number, nowMs: number): DueKey | undefined {
+    const stored = this.#keys.get(key);
+    if (stored === undefined || this.#pending.has(key) || this.#running.has(key)) return undefined;
+    if ((this.schedule.dueMsOf(stored) ?? Infinity) > dueByMs) return undefined;
+    const draft = new KeyDraft(key, nowMs, stored);
+    const atMs = stored.firstDeadline?.atMs;
+    if (atMs === undefined) draft.deleteAll();
+    return { draft, atMs };
   }
 
-  /** All pending changes of a key. The next attempt begins with a copy of them. */
-  pendingOf(key: string): StateChanges | undefined {
-    return this.#pending.get(key);
+  /** Notes that an attempt is awaited, so that no expiry begins for its key. */
+  noteRunning(draft: KeyDraft): void {
+    this.#running.set(draft.key, draft);
   }
 
-  setPending(key: string, changes: StateChanges): void {
-    this.#pending.set(key, changes);
+  /** Ends an awaited expiry. Returns false if a record has taken its key meanwhile. */
+  endRunning(draft: KeyDraft): boolean {
+    return this.#running.get(draft.key) === draft && this.#running.delete(draft.key);
+  }
+
+  setPending(draft: KeyDraft): void {
+    if (this.#running.size > 0) this.#running.delete(draft.key);
+    this.#pending.set(draft.key, draft);
   }
 
   /** Forgets the changes of records that will be handled again. */
@@ -79,80 +106,92 @@ export class StateTable {
     this.#pending.clear();
   }
 
-  /** Applies a record's changes. `noteTime` must have its timestamp by then. */
-  apply(key: string, changes: StateChanges | undefined): void {
-    let hasDeleted = false;
-    if (changes !== undefined) {
-      if (this.#pending.get(key) === changes) this.#pending.delete(key);
-      for (const [name, value] of changes) {
-        hasDeleted ||= value === null;
-        this.#change(key, name, value);
-      }
+  apply(draft: KeyDraft): void {
+    const { key, changes } = draft;
+    if (this.#pending.get(key) === draft) this.#pending.delete(key);
+    let stored = this.#keys.get(key);
+    if (stored === undefined && changes === undefined) return;
+    if (stored === undefined) this.#keys.set(key, (stored = new StoredKey()));
+    let outcome: Outcome = "read";
+    for (const [name, state] of changes ?? NO_CHANGES) {
+      if (state === null && stored.get(name) === undefined) continue;
+      stored.set(name, state);
+      this.#noteChange(key, name, state);
+      if (outcome !== "set") outcome = state === null ? "deleted" : "set";
     }
-    if (this.#idleMs === undefined) return;
-    this.#refresh(key, hasDeleted ? -1 : REFRESH_SHARE * this.#idleMs);
-    this.#removeIdle((1 + REFRESH_SHARE) * this.#idleMs);
+    stored.timeMs = draft.timeMs;
+    if (this.idle !== undefined) this.#noteUse(draft, stored, outcome, this.idle);
+    this.#place(key, stored);
   }
 
-  /** Notes the timestamp of a record of the input with this index. */
-  noteTime(input: number, timeMs: number): void {
-    if (timeMs <= (this.#inputTimesMs[input] ?? Infinity)) return;
-    this.#inputTimesMs[input] = timeMs;
-    this.#newestMs = Math.max(this.#newestMs, timeMs);
+  /** Gives the keys of `schedule.take` their places again. */
+  putBack(keys: readonly string[]): void {
+    for (const key of keys) {
+      const stored = this.#keys.get(key);
+      if (stored !== undefined) this.schedule.place(key, stored);
+    }
+    this.schedule.endTake();
   }
 
   /** The last change of each state since the previous call. */
   takeChanges(): readonly StateRecord[] {
     const records: StateRecord[] = [];
     for (const [key, changes] of this.#changed) {
-      const timeMs = this.#keys.get(key)?.timeMs ?? this.#newestMs;
-      for (const [name, value] of changes) records.push({ key, name, value, timeMs });
+      const use = this.idle && this.#keys.get(key)?.storedUse;
+      for (const [name, state] of changes) records.push({ key, name, state, use });
     }
     this.#changed = new Map();
     this.changedBytes = 0;
     return records;
   }
 
-  #store(key: string, name: string, value: string | null, timeMs: number): void {
-    let stored = this.#keys.get(key);
-    if (stored === undefined) this.#keys.set(key, (stored = new StoredKey()));
-    stored.set(name, value);
-    if (value !== null) stored.timeMs = Math.max(stored.timeMs, timeMs);
-    else if (stored.isEmpty) this.#keys.delete(key);
+  #place(key: string, stored: StoredKey): void {
+    if (stored.anyName !== undefined) {
+      this.schedule.place(key, stored);
+      return;
+    }
+    this.schedule.remove(stored);
+    this.#keys.delete(key);
   }
 
-  #change(key: string, name: string, value: string | null): void {
-    if (value === null && this.get(key, name) === undefined) return;
-    this.#store(key, name, value, this.#newestMs);
+  #noteChange(key: string, name: string, state: StoredState | null): void {
     let changes = this.#changed.get(key);
     if (changes === undefined) this.#changed.set(key, (changes = new Map()));
     const before = changes.get(name);
     this.changedBytes +=
-      (value?.length ?? 0) +
-      (before === undefined ? CHANGE_BYTES + key.length + name.length : -(before?.length ?? 0));
-    changes.set(name, value);
+      sizeOf(state) +
+      (before === undefined ? CHANGE_BYTES + key.length + name.length : -sizeOf(before));
+    changes.set(name, state);
   }
 
-  /** Writes one state again, so that a key which is in use does not look idle after a restart. */
-  #refresh(key: string, afterMs: number): void {
-    const stored = this.#keys.get(key);
-    if (stored === undefined || this.#newestMs - stored.timeMs <= afterMs) return;
-    const [name = ""] = stored.names();
-    this.#change(key, name, stored.get(name) ?? null);
+  /**
+   * Stores a key's use with one of its states, so that it does not look idle after a restart. A
+   * deleted state may have been the one that had it. A key that is only read gets a slack, which
+   * spares a write for each of its records.
+   */
+  #noteUse(draft: KeyDraft, stored: StoredKey, outcome: Outcome, { idleMs }: IdleRule): void {
+    const { key, timeMs, handledMs } = draft;
+    const use = { timeMs, handledMs, slackMs: 0 };
+    stored.use = use;
+    if (outcome === "read" && covers(stored.storedUse, use)) return;
+    const slackMs = Math.ceil(SLACK_SHARE * idleMs);
+    stored.storedUse = outcome === "read" ? { timeMs, handledMs, slackMs } : use;
+    const name = outcome === "set" ? undefined : stored.anyName;
+    if (name !== undefined) this.#noteChange(key, name, stored.get(name) ?? null);
   }
+}
 
-  /** The slowest input decides, because it may still have records for the key. */
-  #removeIdle(afterMs: number): void {
-    const beforeMs = Math.min(...this.#inputTimesMs) - afterMs;
-    for (let count = 0; count < SWEEP_KEYS; count++) {
-      const next = (this.#sweep ??= this.#keys.entries()).next();
-      if (next.done === true) {
-        this.#sweep = undefined;
-        return;
-      }
-      const [key, stored] = next.value;
-      if (stored.timeMs >= beforeMs || this.#pending.has(key)) continue;
-      for (const name of stored.names()) this.#change(key, name, null);
-    }
-  }
+/** What a draft has done to its key: it has set a state, only deleted some, or changed nothing. */
+type Outcome = "set" | "deleted" | "read";
+
+const NO_CHANGES: StateChanges = new Map();
+
+const newKey = (): StoredKey => new StoredKey();
+
+const sizeOf = (state: StoredState | null): number => (state === null ? 0 : valueOf(state).length);
+
+function covers(stored: KeyUse | undefined, use: KeyUse): boolean {
+  if (stored === undefined) return false;
+  const { timeMs, handledMs, slackMs } = stored;
+  return use.timeMs <= timeMs + slackMs && use.handledMs <= handledMs + slackMs;
 }

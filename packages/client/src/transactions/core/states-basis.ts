@@ -57,7 +57,8 @@ export function misplacedKey(
 ): CodedError {
   const message =
     `a record in ${place.topic}/${place.partition} can have no states, because its key belongs in ` +
-    `partition ${home}. Either the topic has got more partitions, or a producer does not choose ` +
-    `them as the SDK does. To put each key's records together, ${REPARTITION}`;
+    `partition ${home}. If a producer does not choose partitions as the SDK does, put a transform ` +
+    "without states in front that sends each record again by its key. Clients of librdkafka need " +
+    `partitioner=murmur2_random. If the topic has got more partitions, ${REPARTITION}`;
   return new CodedError("INVALID_REQUEST", message);
 }

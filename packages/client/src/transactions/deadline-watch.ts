@@ -1,0 +1,98 @@
+import { CodedError } from "@stratalog/base";
+import { listOffsets } from "../connection/list-offsets.ts";
+import type { ExpiryRunner } from "./expiry-runner.ts";
+import type { FrontWait } from "./front-wait.ts";
+import type { OwnedStates } from "./owned-states.ts";
+import type { StatePartition, StatesContext } from "./state-partition.ts";
+
+/** A round costs a few calls, so deadlines that follow each other closely share one. */
+const PAUSE_MS_MIN = 200;
+/** The cluster's clock can jump, and a record can bring an earlier deadline. */
+const PAUSE_MS_MAX = 1_000;
+
+/** Once a partition's inputs have passed `ends`, all that was written until `timeMs` is handled. */
+interface Horizon {
+  readonly timeMs: number;
+  readonly ends: readonly number[];
+}
+
+interface WatchDependencies {
+  readonly context: StatesContext;
+  readonly owned: OwnedStates;
+  readonly front: FrontWait;
+  readonly runner: ExpiryRunner;
+}
+
+/**
+ * Decides when the deadlines of silent keys pass. The clock alone cannot, because a key only looks
+ * silent while its records wait in a backlog. So a round notes the time, waits for the transforms in
+ * front, and then notes the ends of the inputs. What was due at that time expires behind those ends.
+ */
+export class DeadlineWatch {
+  readonly #deps: WatchDependencies;
+  readonly #horizons = new WeakMap<StatePartition, Horizon>();
+
+  constructor(deps: WatchDependencies) {
+    this.#deps = deps;
+  }
+
+  /** Never resolves. Rejects when the signal aborts, or when `onExpiry` has failed for good. */
+  async run(signal: AbortSignal): Promise<never> {
+    const { context, owned } = this.#deps;
+    for (;;) {
+      await this.#expireBehindHorizons(signal);
+      await this.#noteHorizons(signal);
+      await this.#expireBehindHorizons(signal);
+      const dueMs = Math.min(...owned.loaded().map(nextDueMs));
+      const pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, dueMs - context.clock.nowMs()));
+      await context.scope.sleep(pauseMs, signal);
+    }
+  }
+
+  async #noteHorizons(signal: AbortSignal): Promise<void> {
+    const { context, owned, front } = this.#deps;
+    const { cluster, clock, scope, group } = context;
+    const nowMs = (await scope.race(clock.checkedNowMs(), signal)) ?? -Infinity;
+    const due = owned.loaded().filter((own) => nextDueMs(own) <= nowMs && this.#needsHorizon(own));
+    if (due.length === 0) return front.end();
+    const timeMs = await front.handledUntil(nowMs, signal, {
+      dueMs: Math.min(...due.map(nextDueMs)),
+      hasDeadlines: due.some(({ states }) => states.schedule.nextDeadlineMs !== undefined),
+    });
+    if (timeMs === undefined) return;
+    const queries = due.flatMap(({ inputs }) =>
+      inputs.map(({ topic, partition }) => ({ topic, partition, at: "latest" as const })),
+    );
+    try {
+      const ends = (await listOffsets(cluster, queries, signal)).map(({ offset }) => offset);
+      for (const own of due)
+        this.#horizons.set(own, { timeMs, ends: ends.splice(0, own.inputs.length) });
+    } catch (error) {
+      scope.check(signal);
+      const why = `the ends of its inputs are unknown: ${CodedError.from(error).message}`;
+      cluster.waits.note(
+        `deadlines of ${group}`,
+        `no state of group ${group} expires, because ${why}`,
+      );
+    }
+  }
+
+  /** A partition without a leader would hold up the look-up for all others. */
+  #needsHorizon(own: StatePartition): boolean {
+    const { cache } = this.#deps.context.cluster;
+    const isLed = own.inputs.every(({ topic }) => cache.leader(topic, own.partition) !== undefined);
+    return isLed && own.isActive && !this.#horizons.has(own);
+  }
+
+  async #expireBehindHorizons(signal: AbortSignal): Promise<void> {
+    const { owned, runner } = this.#deps;
+    for (const own of owned.loaded()) {
+      const horizon = this.#horizons.get(own);
+      if (horizon?.ends.every((end, at) => (own.inputs[at]?.passed ?? 0) >= end) !== true) continue;
+      this.#horizons.delete(own);
+      await runner.expireDue(own, horizon.timeMs, signal);
+    }
+  }
+}
+
+const nextDueMs = ({ states }: StatePartition): number => states.schedule.nextDueMs;
