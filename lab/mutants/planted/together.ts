@@ -5,7 +5,7 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
   {
     id: "a transform keeps its states across a rewind",
     path: "packages/client/src/transactions/transform.ts",
-    find: "      states?.drop(position);\n",
+    find: "      states?.owned.drop(position);\n",
     replace: "",
   },
   {
