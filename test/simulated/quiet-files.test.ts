@@ -276,6 +276,17 @@ it.each([
   expect([cluster.segmentsWith("personal"), await cluster.read(0)]).toEqual([[], ["next"]]);
 });
 
+it("a table that changes often is compacted once it has 1 MiB, whatever its age", async () => {
+  using cluster = await QuietCluster.with(3, { orders: COMPACTED });
+  for (let at = 0; at < 12; at++) await cluster.write("orders", "ann", "personal".repeat(12_000));
+  await cluster.write("orders", "ann", "next");
+  await cluster.pass(3_000);
+  // Compaction waits for the backup, which has the records after five minutes.
+  await cluster.skip(0.005, 40_000);
+  // The segment may have closed before the last two records.
+  expect((await cluster.read(0)).length).toBeLessThanOrEqual(3);
+});
+
 it("an erasure reaches a segment that has been open for a year", async () => {
   using cluster = await QuietCluster.with(3, { orders: ERASING });
   await cluster.writeYear();

@@ -91,8 +91,9 @@ export function rollReason(
 const OPEN_SHARE_MAX = 1 / 8;
 
 /**
- * Whether to close an open segment without waiting for the next append. Retention deletes only
- * closed segments, so it could otherwise neither keep a small log small, nor empty a quiet one.
+ * Whether to close an open segment without waiting for the next append. Retention and compaction
+ * take only closed segments, so they could otherwise neither keep a small log small, nor empty a
+ * quiet one.
  */
 export function isDueToClose(
   segment: SegmentInfo,

@@ -57,7 +57,7 @@ describe("retention", () => {
 
   it("begins the segment after a closed one once, and then proposes nothing for an empty log", async () => {
     const config = { retentionMs: 1_000 };
-    const harness = await openLeader({ config, closesSegments: () => true });
+    const harness = await openLeader({ config });
     const { log, replica, time } = harness;
     await store(harness, 1);
     const { lastIndex } = log;

@@ -79,7 +79,6 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   readonly #importing: ImportContext;
   readonly #compaction: PartitionReplicaOptions["compaction"];
   readonly #recentMigrationMs: PartitionReplicaOptions["recentMigrationMs"];
-  readonly #closesSegments: PartitionReplicaOptions["closesSegments"];
   readonly #availableCallbacks = new Set<() => void>();
   /** Term in which this replica leads, according to the last `onRole`; 0 when it does not. */
   #leadingTerm = 0;
@@ -94,7 +93,6 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     const { log, clock, deadlines, logger, askCoordinator } = options;
     this.#compaction = options.compaction;
     this.#recentMigrationMs = options.recentMigrationMs;
-    this.#closesSegments = options.closesSegments;
     this.#state = new ReplicaProgress({
       topic: options.topic,
       partition: options.partition,
@@ -331,11 +329,10 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     const { oldestOpen } = this.#parts.transactions;
     if (oldestOpen !== this.#announcedOpen && this.isLeader) this.#notifyAvailable();
     this.#announcedOpen = oldestOpen;
-    const closesSegments = this.#closesSegments?.() === true;
-    if (closesSegments) this.#state.log.closeIfDue?.();
+    this.#state.log.closeIfDue?.();
     const { config } = this.#appender;
     if (!this.isLeader || !mayExpire) return;
-    if (closesSegments && config.retentionMs >= 0) this.#parts.logStart.beginNextSegment();
+    if (config.retentionMs >= 0) this.#parts.logStart.beginNextSegment();
     const hasRetention = config.retentionMs >= 0 || config.retentionBytes >= 0;
     if (hasRetention && !this.keepsOverdueRecords()) this.#parts.logStart.expire(config);
   }

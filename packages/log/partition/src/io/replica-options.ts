@@ -25,8 +25,6 @@ export interface PartitionReplicaOptions {
   readonly producerBudget?: ProducerBudget | undefined;
   /** Asks about a producer in the name of this partition. Without it transactions are refused. */
   readonly askCoordinator?: AskCoordinator | undefined;
-  /** Whether segments close without a further append, so that the newest expire too. Default: no. */
-  readonly closesSegments?: (() => boolean) | undefined;
   /** The time of the cluster's migration, for as long as the records that were overdue then stay. */
   readonly recentMigrationMs?: (() => number | undefined) | undefined;
   /** Without it the leader serves all readers. */

@@ -33,7 +33,6 @@ export interface HarnessOptions {
   readonly log?: MemoryLog;
   readonly snapshots?: SnapshotPlace;
   readonly askCoordinator?: AskCoordinator;
-  readonly closesSegments?: () => boolean;
   readonly racks?: RackRoutes;
   readonly limits?: Partial<PartitionLimits>;
   readonly producerBudget?: ProducerBudget;
@@ -67,7 +66,6 @@ export async function openReplica<Definitions extends PartDefinitions>(
     racks: options.racks,
     producerBudget: options.producerBudget,
     askCoordinator: options.askCoordinator,
-    closesSegments: options.closesSegments,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.pressure === undefined ? {} : { pressure: options.pressure }),
     ...(options.snapshots === undefined ? {} : { snapshots: options.snapshots }),

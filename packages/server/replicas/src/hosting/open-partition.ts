@@ -35,7 +35,7 @@ import {
   type SharedScheduleOptions,
 } from "../queues/topic-schedules.ts";
 import type { HostedLog, HostedReplica, ReplicaOpener } from "./hosting.ts";
-import { type SegmentRule, segmentRuleOf } from "./segment-rule.ts";
+import { segmentRuleOf } from "./segment-rule.ts";
 
 /** This broker's settings for topics that do not set their own. */
 interface LogDefaults {
@@ -79,12 +79,11 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
     let { topic, partition } = place;
     let config = effectiveConfig(topic, defaults);
     const cleaning = options.cleaning?.(group);
-    let rule = configureLog(place.log, config);
+    configureLog(place.log, config);
     const replicaOptions = {
       ...fixedOptions(options, place),
       config,
       producerBudget,
-      closesSegments: () => rule.closesSegments,
       pressure: () => options.pressure(partition.replicas),
       compaction: () => cleaning?.status(),
     };
@@ -121,7 +120,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         topic = changed;
         partition = changed.partitions[number] ?? partition;
         config = effectiveConfig(changed, defaults);
-        rule = configureLog(place.log, config);
+        configureLog(place.log, config);
         replica.rename(changed.name);
         replica.updateConfig(config);
         cleaning?.update({ replica, keys: parts.keys }, config, partition);
@@ -196,11 +195,10 @@ function effectiveConfig(topic: TopicImage, defaults: LogDefaults): TopicConfig 
   return resolveTopicConfig({ ...inherited, ...topic.config });
 }
 
-function configureLog(log: HostedLog, config: TopicConfig): SegmentRule {
+function configureLog(log: HostedLog, config: TopicConfig): void {
   const rule = segmentRuleOf(config);
   log.segmentBytes = rule.segmentBytes;
   log.segmentMs = rule.segmentMs;
   log.smallSegmentMs = rule.smallSegmentMs;
   log.compressionDelayMs = rule.compressionDelayMs;
-  return rule;
 }

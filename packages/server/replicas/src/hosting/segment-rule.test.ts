@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { segmentRuleOf } from "./segment-rule.ts";
 
 const [MIB, DAY_MS] = [2 ** 20, 86_400_000];
-const USUAL = { segmentBytes: 1024 * MIB, segmentMs: 7 * DAY_MS, closesSegments: true };
+const USUAL = { segmentBytes: 1024 * MIB, segmentMs: 7 * DAY_MS };
 const ruleOf = (config: Record<string, string>) => segmentRuleOf(resolveTopicConfig(config));
 
 it.each([
@@ -14,7 +14,7 @@ it.each([
   [{ "retention.bytes": `${300 * MIB}` }, { segmentBytes: 100 * MIB }],
   [{ "retention.bytes": "0" }, { segmentBytes: 8 * MIB }],
   [{ "retention.bytes": "0", "segment.bytes": `${MIB}` }, { segmentBytes: MIB }],
-  [{ "cleanup.policy": "compact", "retention.ms": "5000" }, { closesSegments: false }],
+  [{ "cleanup.policy": "compact", "retention.ms": "5000" }, {}],
   [{ "cleanup.policy": "compact,delete", "retention.ms": "5000" }, { segmentMs: 5_000 }],
 ])("the settings %j change the usual rule by %j", (config, changes) => {
   expect(ruleOf(config)).toMatchObject({ ...USUAL, ...changes });

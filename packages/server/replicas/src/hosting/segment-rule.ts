@@ -8,13 +8,11 @@ const BURST_BYTES_MIN = 8 * 1024 * 1024;
 const SEGMENTS_PER_RETENTION = 16;
 
 /** When the segments of a partition close, and when they are compressed. */
-export interface SegmentRule {
+interface SegmentRule {
   readonly segmentBytes: number;
   readonly segmentMs: number;
   /** A small segment stays open beyond `segmentMs` until it has this age. */
   readonly smallSegmentMs: number;
-  /** Whether they also close without an append, by their age and by their share of the log. */
-  readonly closesSegments: boolean;
   readonly compressionDelayMs?: number | undefined;
 }
 
@@ -24,9 +22,7 @@ export function segmentRuleOf(config: TopicConfig): SegmentRule {
   // The cleaner seals an overdue segment only between two writes, which a busy log may never allow.
   const lagMs = Math.max(SEGMENT_MS_MIN, compaction?.maxLagMs ?? Infinity);
   const segmentMs = Math.min(config.segmentMs, lagMs);
-  const isOnlyCompacted = compaction !== undefined && retentionMs < 0 && retentionBytes < 0;
   const smallSegmentMs = Math.min(smallSegmentMsOf(config), lagMs);
-  if (isOnlyCompacted) return { segmentBytes, segmentMs, smallSegmentMs, closesSegments: false };
   const agedMs = retentionMs < 0 ? Infinity : Math.max(SEGMENT_MS_MIN, retentionMs);
   // The share of the log is checked only once a second. A burst could fill the disk in that time,
   // with a segment that retention must keep until further records have arrived.
@@ -35,7 +31,6 @@ export function segmentRuleOf(config: TopicConfig): SegmentRule {
     segmentBytes: Math.min(segmentBytes, Math.floor(burstBytes)),
     segmentMs: Math.min(segmentMs, agedMs),
     smallSegmentMs,
-    closesSegments: true,
     compressionDelayMs: config.compressionDelayMs,
   };
 }
