@@ -116,17 +116,16 @@ describe("the states of a transform", () => {
 
   it("read the same before and after a restart, in the same order", async () => {
     const meter = await newMeter();
+    const at = new Date(0).toISOString();
     const seen: unknown[] = [];
     const handler = ({ value }, { states }) => {
-      if (value === 1)
-        for (const name of ["z", "é", "a"]) states.set(name, { at: new Date(0), name });
+      if (value === 1) for (const name of ["z", "é", "a"]) states.set(name, { at, name });
       seen.push(states.entries());
     };
     for (const value of [1, 2]) {
       await meter.send("k", value);
       await meter.run({ handler });
     }
-    const at = new Date(0).toISOString();
     const entries = ["a", "z", "é"].map((name) => [name, { at, name }]);
     expect(seen.at(0)).toEqual(entries);
     expect(seen.at(-1)).toEqual(entries);

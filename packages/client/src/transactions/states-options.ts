@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { aName, numberFrom, objectWith } from "../core/options/option-kind.ts";
 import { serdeFor } from "../core/serdes/per-record.ts";
-import { json, type Serde } from "../core/serdes/serde.ts";
+import { json, type Serde, withExactJson } from "../core/serdes/serde.ts";
 import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import type { HandlerContext, RunSettings } from "../groups/run-options.ts";
 
@@ -13,7 +13,10 @@ export interface TransformStatesOptions<State = unknown> {
    * its keys are the JSON of `[key, name]`.
    */
   readonly topic: string;
-  /** Converts a state to bytes and back, without promises. Default: `json()`. */
+  /**
+   * Converts a state to bytes and back, without promises. Default: `json()`, which here refuses what
+   * it would not return as it was, such as a `Date`.
+   */
   readonly value?: Serde<State>;
   /**
    * Removes the states of a key that has had no record for longer than this, in milliseconds. It
@@ -80,7 +83,7 @@ export const STATES_OPTIONS: OptionSetOf<TransformStatesOptions> = {
 };
 
 export function statesSerde({ topic, value = json() }: TransformStatesOptions): Serde<unknown> {
-  return serdeFor(value, { topic, headers: [] });
+  return withExactJson(serdeFor(value, { topic, headers: [] }));
 }
 
 /** Throws INVALID_CONFIG for options with which two handlers could change one state at a time. */

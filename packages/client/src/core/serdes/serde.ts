@@ -1,6 +1,7 @@
 import { CodedError, decodeUtf8Strict } from "@stratalog/base";
 import { schemaFrameOf } from "@stratalog/record-batch";
 import { bufferBytes } from "./buffer-source.ts";
+import { exactJson } from "./exact-json.ts";
 import { jsonForm } from "./json-form.ts";
 import { schemaWriter } from "./schema-writer.ts";
 import { type StandardSchema, validated } from "./standard-schema.ts";
@@ -68,6 +69,17 @@ export interface JsonOptions {
 /** On a `deserialize` that reads text: its part after the decoding. `nonNull` keeps this mark. */
 const FROM_TEXT = Symbol.for("stratalog.fromText");
 
+/** On both functions of `json()` without a schema, since a copy may replace either. */
+const PLAIN_JSON = Symbol.for("stratalog.plainJson");
+
+/** Makes `json()` refuse a value that it would not read back as it is. Other serdes stay as they are. */
+export function withExactJson<T>(serde: Serde<T>): Serde<T> {
+  const isPlain = (name: keyof Serde<T>): boolean => PLAIN_JSON in Object(serde[name]);
+  return isPlain("serialize") && isPlain("deserialize")
+    ? { ...serde, serialize: exactJson }
+    : serde;
+}
+
 /** What `string` and `json` make of a text. Undefined for other serdes. */
 export function textReaderOf<T>(
   serde: Pick<Deserializer<T>, "deserialize">,
@@ -120,13 +132,11 @@ export function json<T>(schema?: StandardSchema<T>, options?: JsonOptions): Serd
     return schema === undefined ? (parsed as T) : validated(schema, parsed);
   };
   const deserialize = (value: Uint8Array): T => fromText(strictText(withoutSchemaId(value)));
-  return {
-    serialize:
-      schema === undefined
-        ? (value) => jsonForm(value, "refused")
-        : schemaWriter(schema, roundTrip),
-    deserialize: Object.assign(deserialize, { [FROM_TEXT]: fromText }),
-  };
+  Object.assign(deserialize, { [FROM_TEXT]: fromText });
+  if (schema !== undefined) return { serialize: schemaWriter(schema, roundTrip), deserialize };
+  const serialize = (value: T): string => jsonForm(value, "refused");
+  for (const each of [serialize, deserialize]) Object.assign(each, { [PLAIN_JSON]: true });
+  return { serialize, deserialize };
 }
 
 /** A value without a serde: text as it is, buffers and their views as their bytes, all else JSON. */
