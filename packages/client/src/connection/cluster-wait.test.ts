@@ -99,6 +99,22 @@ describe("a topic that something asks for again and again", () => {
     }
     expect(said).toEqual([line]);
   });
+
+  it("is not named while the client creates it", async () => {
+    const error = { code: "UNKNOWN_TOPIC_OR_PARTITION", message: "", details: [], leader: null };
+    const topics = [{ name: "states", error }];
+    answer = () => Promise.resolve({ clusterId: "one", version: 1, brokers: [], topics });
+    const lookOften = async (): Promise<void> => {
+      for (let check = 0; check < 10; check++) {
+        void cluster.refresh(["states"]);
+        await time.advanceAsync(500);
+      }
+    };
+    await cluster.waits.whileCreating("states", lookOften);
+    expect(said).toEqual([]);
+    await lookOften();
+    expect(said).toHaveLength(1);
+  });
 });
 
 describe("a broker that is slow or gone", () => {

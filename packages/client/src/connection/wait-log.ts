@@ -8,6 +8,8 @@ export class WaitLog {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #notices = new WaitNotices();
+  /** A name occurs once for each call that is about to create it. */
+  readonly #creating: string[] = [];
 
   constructor(environment: { readonly clock: Clock; readonly logger: Logger }) {
     this.#clock = environment.clock;
@@ -34,6 +36,16 @@ export class WaitLog {
     this.#notices.end(cause);
   }
 
+  /** Runs work that creates a topic if it is missing, so that no warning asks the user to. */
+  async whileCreating<T>(name: string, work: () => Promise<T>): Promise<T> {
+    this.#creating.push(name);
+    try {
+      return await work();
+    } finally {
+      this.#creating.splice(this.#creating.indexOf(name), 1);
+    }
+  }
+
   /** Notes a refreshed topic; called repeatedly while something waits for the topic. */
   noteTopic(name: string, cache: MetadataCache): void {
     // Nothing waits for a forbidden topic: its calls fail.
@@ -41,6 +53,7 @@ export class WaitLog {
     const known = cache.topic(name);
     const cause = `topic ${name}`;
     if (known === undefined) {
+      if (this.#creating.includes(name)) return;
       const missing = `there is no topic ${name}: create it, or check the name`;
       this.note(cause, cache.deletion(name)?.message ?? missing);
       return;

@@ -162,7 +162,9 @@ export class DeadLetterSink implements DeadLetterSender {
   #partitionCount(topic: string, origin: string): Promise<number> {
     let count = this.#partitionCounts.get(topic);
     if (count === undefined) {
-      count = this.#findOrCreate(topic, origin);
+      const find = (): Promise<number> => this.#findOrCreate(topic, origin);
+      count =
+        this.#options.create === false ? find() : this.#cluster.waits.whileCreating(topic, find);
       this.#partitionCounts.set(topic, count);
       // A failure is not cached, so the next record tries again.
       count.catch(() => this.#partitionCounts.delete(topic));

@@ -15,25 +15,45 @@ const CONFIG = {
   "message.timestamp.type": "CreateTime",
 };
 
-/** Finds the topic of the states, or creates it. Undefined if it is missing and must not be created. */
-export async function openStatesTopic(
+/** The topic of the states as a partition's load needs it. */
+interface WantedTopic {
+  readonly name: string;
+  readonly partitions: number;
+  readonly mayCreate: () => Promise<boolean>;
+}
+
+/** Creates the topic of the states, unless another member or partition has been faster. */
+export async function createStatesTopic(
   cluster: Cluster,
-  wanted: {
-    readonly name: string;
-    readonly partitions: number;
-    readonly mayCreate: () => Promise<boolean>;
-  },
+  { name, partitions }: Omit<WantedTopic, "mayCreate">,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await createTopic(cluster, { name, partitions, config: CONFIG }, { signal });
+  } catch (error) {
+    if (CodedError.from(error).code !== "TOPIC_ALREADY_EXISTS") throw error;
+  }
+}
+
+/** Finds the topic of the states, or creates it. Undefined if it is missing and must not be created. */
+export function openStatesTopic(
+  cluster: Cluster,
+  wanted: WantedTopic,
   signal: AbortSignal,
 ): Promise<KnownTopic | undefined> {
-  const { name, partitions, mayCreate } = wanted;
+  return cluster.waits.whileCreating(wanted.name, () => findOrCreate(cluster, wanted, signal));
+}
+
+async function findOrCreate(
+  cluster: Cluster,
+  wanted: WantedTopic,
+  signal: AbortSignal,
+): Promise<KnownTopic | undefined> {
+  const { name, mayCreate } = wanted;
   await cluster.refresh([name], signal);
   const isLost = cluster.cache.topic(name) === undefined && !(await mayCreate());
   if (cluster.cache.topic(name) === undefined && !isLost) {
-    await createTopic(cluster, { name, partitions, config: CONFIG }, { signal }).catch(
-      (error: unknown) => {
-        if (CodedError.from(error).code !== "TOPIC_ALREADY_EXISTS") throw error;
-      },
-    );
+    await createStatesTopic(cluster, wanted, signal);
   }
   try {
     const known = await wholeTopic(cluster, name, signal);
