@@ -5,6 +5,7 @@ import { type CsvLayout, type CsvRow, splitRows } from "./csv-rows.ts";
 import type { InputEntry, InputRecord, WarnOnce } from "./input-record.ts";
 import { NOT_UTF8 } from "./json-line.ts";
 import { idInField } from "./record-id.ts";
+import { timeInField } from "./record-time.ts";
 
 const NAMES_SHOWN_LENGTH = 200;
 const BLANKS_KEPT = "such spaces are kept in cells";
@@ -16,6 +17,8 @@ export interface CsvFormat extends CsvLayout {
   readonly keyField?: string | undefined;
   /** The column that is the message id. */
   readonly idField?: string | undefined;
+  /** The column that is the timestamp. */
+  readonly timestampField?: string | undefined;
   /** Text that stands for a null cell. */
   readonly nullMarker?: string | undefined;
 }
@@ -60,12 +63,13 @@ class Columns {
   readonly #labels: readonly string[];
   readonly #keyIndex: number | undefined;
   readonly #idIndex: number | undefined;
+  readonly #timeIndex: number | undefined;
   readonly #nullMarker: string | undefined;
   readonly #warn: WarnOnce;
 
   constructor(
     written: readonly string[],
-    { columns, keyField, idField, nullMarker }: CsvFormat,
+    { columns, keyField, idField, timestampField, nullMarker }: CsvFormat,
     warn: WarnOnce,
   ) {
     const all = written.map((name) => name.trim());
@@ -87,6 +91,8 @@ class Columns {
     }
     this.#keyIndex = keyField === undefined ? undefined : this.#indexOf(keyField.trim());
     this.#idIndex = idField === undefined ? undefined : this.#indexOf(idField.trim());
+    this.#timeIndex =
+      timestampField === undefined ? undefined : this.#indexOf(timestampField.trim());
   }
 
   /** The names for a message. */
@@ -124,7 +130,15 @@ class Columns {
       members += `${members === "" ? "" : ","}${this.#labels[index]}${json}`;
     }
     const value = Buffer.from(`{${members}}`);
-    return { key: this.#keyOf(cells, line), value, id: this.#idOf(cells, line) };
+    const key = this.#keyOf(cells, line);
+    return { key, value, id: this.#idOf(cells, line), timestamp: this.#timeOf(cells, line) };
+  }
+
+  #timeOf(cells: readonly string[], line: number): number | undefined {
+    if (this.#timeIndex === undefined) return undefined;
+    const cell = cells[this.#timeIndex];
+    const name = this.#names[this.#timeIndex] ?? "";
+    return timeInField(cell === this.#nullMarker ? null : cell, name, line);
   }
 
   #idOf(cells: readonly string[], line: number): string | undefined {

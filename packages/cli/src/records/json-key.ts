@@ -7,10 +7,10 @@ import { NOT_UTF8, parseJsonText, refuseList } from "./json-line.ts";
 /** 7.0 and 1e3, but not 1.00000000000000001. */
 const WHOLE = /^-?\d+(?:\.0+)?(?:e\+?\d+)?$/i;
 
-/** A field of JSON lines that is the key or the message id. */
+/** A field of JSON lines that is the key, the message id or the timestamp. */
 export interface KeyField {
   readonly field: string;
-  readonly role: "key" | "id";
+  readonly role: "key" | "id" | "time";
   /** The parts of `field` between its dots. */
   readonly names: readonly string[];
 }
@@ -35,20 +35,22 @@ export function parseKeyedLine(line: Uint8Array, number: number): KeyedLine {
   return { number, text, parsed: parseJsonText(text, number) };
 }
 
+/** The value of a field that a line must have. Errors: INVALID_REQUEST with the line's number. */
+export function fieldIn({ number, parsed }: KeyedLine, { field, names }: KeyField): unknown {
+  const value = fieldAt(parsed, names);
+  if (value !== undefined) return value;
+  refuseList(parsed, number);
+  throw badLine(number, `has no field "${field}"`);
+}
+
 /**
  * The key or message id in a field of a line. A number is taken as it is written, so that 1.10 and
  * 1.1 stay two keys; a whole one in its plain form. Errors: INVALID_REQUEST with the line's number.
  */
-export function keyOfJson(
-  { number, text, parsed }: KeyedLine,
-  { field, role, names }: KeyField,
-  warn: WarnOnce,
-): string {
-  const value = fieldAt(parsed, names);
-  if (value === undefined) {
-    refuseList(parsed, number);
-    throw badLine(number, `has no field "${field}"`);
-  }
+export function keyOfJson(line: KeyedLine, wanted: KeyField, warn: WarnOnce): string {
+  const { number, text } = line;
+  const { field, role, names } = wanted;
+  const value = fieldIn(line, wanted);
   if (typeof value === "string" || typeof value === "boolean") return String(value);
   if (typeof value !== "number") {
     throw badLine(number, `has a "${field}" that is neither a string nor a number`);

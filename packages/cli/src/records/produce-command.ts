@@ -19,6 +19,7 @@ Examples:
   echo '{"key":"k1","value":"v1","headers":[{"key":"h","value":"x"}]}' | strata produce pairs --json
   strata replay orders --order-by time --json | strata produce orders-copy --json --keep-time-order
   strata produce customers --file customers.csv --csv --key-field "Customer no"
+  strata produce trips --file trips.csv --csv --timestamp-field started_at --keep-time-order
   strata produce payments --file payments.jsonl --key-field account --id-field id
   strata produce orders --file orders.jsonl --schema-registry http://localhost:8081 --value-schema orders-value
 
@@ -34,6 +35,10 @@ says so.
 Records keep the timestamps in their lines. Readers in time order compare whole batches, so a copy
 needs --keep-time-order, which stores a batch for each timestamp. That is slower, takes more space
 and compresses less. If records change partitions, the input must be in time order too.
+
+--timestamp-field takes ISO 8601 with an offset, such as 2027-01-31T09:00+01:00, or milliseconds
+since 1970. The command stops at any other value. Readers in time order need --keep-time-order here
+too, and an input that is sorted by time.
 
 With --csv, each row becomes a JSON object of strings, with field names from the header row. The
 separator (comma, semicolon, tab or |) is detected from the header row. For --lines, a row's number
@@ -51,7 +56,12 @@ export function addProduceCommand(program: Command, context: CliContext): void {
   const produce = withClusterOption(program.command("produce <topic>"))
     .summary("write lines or CSV rows to a topic")
     .description("Writes each line of standard input, or of a file, to a topic as a record.");
+  const timestampField = new Option(
+    "--timestamp-field <name>",
+    "use this JSON field or CSV column as the timestamp",
+  );
   withInputOptions(produce)
+    .addOption(timestampField.conflicts(["json", "keySeparator"]))
     .addHelpText("after", EXAMPLES)
     .action(async (topic: string, options: ProduceCommandOptions) => {
       const { runProduce } = await import("./run-produce.ts");
@@ -111,7 +121,10 @@ function withLineOptions(command: Command): Command {
         "with --json: choose each record's partition from its key",
       ).conflicts("partition"),
     )
-    .option("--keep-time-order", "with --json: store the records so that time order still holds")
+    .option(
+      "--keep-time-order",
+      "store records that have timestamps so that time order still holds",
+    )
     .addOption(
       new Option(
         "--null-marker <text>",
@@ -161,13 +174,18 @@ function problemOf(options: ProduceCommandOptions): string | undefined {
   if (json !== true && (keepPartitions ?? repartition) !== undefined) {
     return "--keep-partitions and --repartition need --json";
   }
-  if (json !== true && options.keepTimeOrder === true) return "--keep-time-order needs --json";
+  if (json !== true && options.timestampField === undefined && options.keepTimeOrder === true) {
+    return "--keep-time-order needs --json, or --timestamp-field of strata produce";
+  }
   if (csv === true) return undefined;
   if ((separator ?? headingLine ?? columns) !== undefined) {
     return "--separator, --heading-line and --columns need --csv";
   }
   if (options.nullMarker !== undefined && (options.keyField ?? options.idField) !== undefined) {
     return "--null-marker cannot be used with --key-field or --id-field, unless with --csv";
+  }
+  if (options.nullMarker !== undefined && options.timestampField !== undefined) {
+    return "--null-marker cannot be used with --timestamp-field, unless with --csv";
   }
   return undefined;
 }

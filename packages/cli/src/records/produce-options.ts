@@ -9,6 +9,7 @@ export interface ProduceCommandOptions extends ConnectionOptions, SchemaOptions 
   readonly keySeparator?: string;
   readonly id?: string;
   readonly idField?: string;
+  readonly timestampField?: string;
   readonly json?: boolean;
   readonly keepPartitions?: boolean;
   readonly repartition?: boolean;

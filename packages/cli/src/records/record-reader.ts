@@ -5,7 +5,7 @@ import { isBlank } from "./blank-line.ts";
 import type { InputRecord, WarnOnce } from "./input-record.ts";
 import { NOT_UTF8 } from "./json-line.ts";
 import { parseJsonRecord } from "./json-record.ts";
-import { type LineFormat, lineRecordParser } from "./line-record.ts";
+import { type LineFormat, lineRecordParser, readsFields } from "./line-record.ts";
 
 /** How to convert the lines of an input into records. */
 export interface RecordFormat extends LineFormat {
@@ -28,7 +28,7 @@ export function recordReader(
   warn: WarnOnce,
 ): (line: Uint8Array, number: number) => InputRecord | undefined {
   const parseLine = lineRecordParser(format, warn);
-  if (format.json === true || (format.keyField ?? format.idField) !== undefined) {
+  if (format.json === true || readsFields(format)) {
     return (marked, number) => {
       // Concatenated files have byte order marks in the middle.
       const line = marked[0] === MARK[0] ? withoutMark(marked) : marked;

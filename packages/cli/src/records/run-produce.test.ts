@@ -114,3 +114,20 @@ it("stores nothing of a file that is not lines of text, unless it is told to kee
   await produce("c=\0", { keySeparator: "=", encoding: "binary" });
   expect(await stored()).toEqual(["a@0", "b@0", "c@0"]);
 });
+
+it.each([
+  ["JSON lines", {}, (times) => times.map((at) => JSON.stringify({ at })).join("\n\n")],
+  ["CSV", { csv: true }, (times) => `id,at\n${times.map((at) => `7,${at}`).join("\n")}`],
+])(
+  "takes the timestamps of %s from a field, and stops at an ambiguous one",
+  async (_, flags, textOf) => {
+    const { log, produce } = await shop(1);
+    const nineMs = Date.UTC(2024, 0, 31, 9);
+    const times = ["2024-01-31T10:00+01:00", nineMs + 1, "2024-01-31 11:00", nineMs + 2];
+    await expect(produce(textOf(times), { ...flags, timestampField: "at" })).rejects.toThrow(
+      /has "2024-01-31 11:00" in "at", which has no time zone; .*2 records stored; --lines/,
+    );
+    const stored = await Array.fromAsync(log.replay({ topic: "orders" }), (each) => each.timestamp);
+    expect(stored).toEqual([nineMs, nineMs + 1]);
+  },
+);
