@@ -27,7 +27,7 @@ async function newRig(partitions = 1) {
     await log.admin().createTopic({ name, partitions });
   }
   const start = (group: string, topics: string[], options) => {
-    const consumer = log.consumer({ group, topics, assignor: "range", ...SERDES });
+    const consumer = log.consumer({ group, topics, ...SERDES });
     const running = consumer.transform(options);
     running.catch(() => {});
     const caughtUp = () => {

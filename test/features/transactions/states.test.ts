@@ -191,7 +191,7 @@ describe("the states of a transform", () => {
 
   it("are shared by the same key of two topics", async () => {
     const [meter, other] = [await newMeter(3), await newMeter(3)];
-    const reading = { topics: [meter.topic, other.topic], assignor: "range" };
+    const reading = { topics: [meter.topic, other.topic] };
     for (const round of [1, 2]) {
       for (const key of ["ann", "bob"]) await meter.send(key, round);
       await other.send("ann", 10);
@@ -425,9 +425,7 @@ it("refuses options and topics with which states would go wrong", async () => {
   const refusals = [
     [{ states: { topic: "declared" } }, {}, "it has 3 partitions, and the input 1"],
     [{ orderBy: "none" }, {}, "orderBy must be"],
-    [{}, { topics }, 'assignor: "range"'],
-    [{ concurrency: 2 }, { topics, assignor: "range" }, "leave out concurrency"],
-    [{}, { topics, assignor: "range" }, "same number of partitions"],
+    [{}, { topics }, "same number of partitions"],
     [{ states: { topic: meter.topic } }, {}, "both an input"],
     [{ states: { topic: wider.topic } }, {}, "cannot keep states"],
     [{ states: { topic: "t", ttl: 5 } }, {}, "ttl"],

@@ -67,6 +67,7 @@ export class Fetcher {
   readonly #feeds = new Set<Feed>();
   readonly #bySubscription = new Map<number, Feed>();
   readonly #streams = new Map<number, FetchStream>();
+  #sharing: Sharing;
   #lastSubscription = 0;
   #isScheduled = false;
   readonly #silence: SilenceWatch;
@@ -77,6 +78,7 @@ export class Fetcher {
     this.#options = options;
     this.#cluster = options.cluster;
     this.#scope = options.scope;
+    this.#sharing = options.sharing;
     const onRefreshed = (feeds: readonly Feed[]): void => this.#rerouteIfLeaderMoved(feeds);
     this.#silence = new SilenceWatch({ ...options, feeds: this.#feeds, onRefreshed });
     if (options.sharing === "paced") {
@@ -170,6 +172,13 @@ export class Fetcher {
     if (feed.state !== "paused") return;
     feed.state = "unrouted";
     this.#scheduleRoute();
+  }
+
+  /** From now on, no partition's unread batches keep another one from being fetched. */
+  shareEvenly(): void {
+    if (this.#sharing === "even") return;
+    this.#sharing = "even";
+    for (const [brokerId, stream] of this.#streams) this.#replaceStream(brokerId, stream);
   }
 
   /** The error of an aborted wait, with the open transaction that it waited for. */
@@ -282,7 +291,8 @@ export class Fetcher {
     if (known !== undefined) return known;
     const connection = this.#cluster.broker(brokerId);
     if (connection === undefined) return undefined;
-    const options = { ...this.#options, clientId: this.#cluster.options.clientId };
+    const { clientId } = this.#cluster.options;
+    const options = { ...this.#options, sharing: this.#sharing, clientId };
     const stream: FetchStream = new FetchStream(connection, options, {
       onPush: (push) => this.#onPush(stream, push),
       onThrottled: () => this.#options.listener.onData(),

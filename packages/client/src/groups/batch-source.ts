@@ -56,6 +56,11 @@ export class BatchSource<Key, Value> {
     this.#queue.mayUnpack = mayUnpack;
   }
 
+  /** For a reader that may have to wait for any one partition, while it holds batches of others. */
+  shareEvenly(): void {
+    this.#queue.fetcher.shareEvenly();
+  }
+
   wake(): void {
     this.#queue.wake();
   }

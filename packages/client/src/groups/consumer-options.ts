@@ -142,8 +142,8 @@ export interface GroupConsumerOptions<Key = Uint8Array, Value = Uint8Array>
    */
   readonly maxPollIntervalMs?: number;
   /**
-   * The strategy for distributing partitions. The group uses the one that most members choose.
-   * Default: "uniform".
+   * The strategy for distributing partitions. The group uses the one that most members choose. A
+   * transform whose topics share states always chooses "range". Default: "uniform".
    */
   readonly assignor?: "uniform" | "range";
 }

@@ -57,7 +57,7 @@ export class GroupSession {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #groupId: string;
-  readonly #settings: ConsumerSettings;
+  #settings: ConsumerSettings;
   readonly #listener: GroupSessionListener;
   readonly #busyMs: () => number;
   readonly memberId: string;
@@ -82,8 +82,8 @@ export class GroupSession {
   #isLeaving = false;
   /** Whether a leave was sent on the current stream. */
   #hasSentLeave = false;
-  /** Whether the current stream is relayed, and a new one would be direct. */
-  #hasBetterRoute = false;
+  /** Whether a new stream would be direct instead of relayed, or would name another assignor. */
+  #needsNewStream = false;
   /** Aborts the wait before the next stream. */
   #skipWait = new AbortController();
   #lastAnswerMs = 0;
@@ -149,6 +149,13 @@ export class GroupSession {
     if (!this.#isJoined) return;
     const state = { memberEpoch: this.#epoch, revision, owned: groupByTopic(owned) };
     this.#write({ state: { ...state, closing: this.#isClosing } });
+  }
+
+  /** Votes for another assignor. Only a join can, so the member reconnects with its partitions. */
+  useAssignor(assignor: string): void {
+    this.#settings = { ...this.#settings, assignor };
+    this.#needsNewStream = this.#stream !== undefined;
+    this.#renewStream();
   }
 
   /** Asks the coordinator to revoke all partitions. One of 0.11.0 ignores that. */
@@ -248,7 +255,7 @@ export class GroupSession {
     if (this.#isOver()) return;
     const ended = Promise.withResolvers<void>();
     const stream = connection.open("GroupService", "groupSession", {
-      onBetterRoute: () => (this.#hasBetterRoute = true),
+      onBetterRoute: () => (this.#needsNewStream = true),
       onMessage: (message) => {
         if (message.welcome !== undefined) this.#cluster.trust(brokerId);
         this.#onMessage(message);
@@ -316,10 +323,15 @@ export class GroupSession {
     if (fenced?.error !== undefined && fenced.error !== null) {
       this.#onFenced(fromWireError(fenced.error));
     }
+    if (moved === undefined) this.#renewStream();
+    else this.#stream?.cancel();
+    this.#wakeAnswerWaiters();
+  }
+
+  #renewStream(): void {
     // A commit that is cut off could arrive late, and undo a newer one.
     const mayMove = this.#isJoined && !this.#isLeaving && this.#commits.size === 0;
-    if (moved !== undefined || (this.#hasBetterRoute && mayMove)) this.#stream?.cancel();
-    this.#wakeAnswerWaiters();
+    if (this.#needsNewStream && mayMove) this.#stream?.cancel();
   }
 
   #onAssign(assign: GroupAssign): void {
@@ -391,7 +403,7 @@ export class GroupSession {
 
   #onStreamEnd(stream: OutgoingStream<Input<GroupSessionRequest>>): void {
     if (this.#stream === stream) this.#stream = undefined;
-    this.#isJoined = this.#hasBetterRoute = false;
+    this.#isJoined = this.#needsNewStream = false;
     this.#pingTimer?.cancel();
     const error = new CodedError("COORDINATOR_NOT_AVAILABLE", "the group session broke");
     for (const done of this.#commits.values()) done.reject(error);

@@ -1,6 +1,7 @@
 import { CodedError, type Timer } from "@stratalog/base";
 import { retryDelayMs } from "../handlers/core/retry-policy.ts";
 import { partitionName } from "../core/topic-partition.ts";
+import { MERGE_LOOKAHEAD } from "./core/join-merge.ts";
 import { UnpackLimit } from "./core/unpack-limit.ts";
 import { WorkScheduler } from "./core/work-scheduler.ts";
 import type { RunningCode } from "../connection/await-close.ts";
@@ -12,6 +13,7 @@ import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CommitOffset } from "./committer.ts";
 import type { DeadLetterSender } from "./dead-letter-sink.ts";
 import { HandlerCalls, type RecordWork } from "./handler-calls.ts";
+import { JoinScheduler, type JoinSettings } from "./join-scheduler.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { ResultSink } from "./result-sink.ts";
@@ -41,6 +43,8 @@ export interface HandlerRunOptions<Key, Value> {
   /** What its `send` resolves with is the record's result. */
   readonly deadLetters: DeadLetterSender | undefined;
   readonly results?: ResultSink;
+  /** Handles the same partition of these topics in the order of time, whatever `orderBy` says. */
+  readonly join?: JoinSettings | undefined;
   /** Ends the run. */
   readonly signal: AbortSignal | undefined;
 }
@@ -58,6 +62,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #cluster: Cluster;
   readonly #options: HandlerRunOptions<Key, Value>;
   readonly #scheduler: WorkScheduler<HandledRecord<Key, Value>>;
+  /** The same scheduler, if the run joins its topics. */
+  readonly #joins: JoinScheduler<Key, Value> | undefined;
   readonly #limit: UnpackLimit;
   readonly #calls: HandlerCalls<Key, Value>;
   /** Logs the errors that end up neither in a dead letter nor in the rejection of the run. */
@@ -93,7 +99,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       options.settings.concurrency === 1 && options.settings.orderBy === "partition";
     this.#lendsBytes =
       isSequential && options.deadLetters === undefined && options.results === undefined;
-    this.#scheduler = new WorkScheduler(options.settings.concurrency);
+    this.#joins = options.join && this.#newJoinScheduler(options.join);
+    this.#scheduler = this.#joins ?? new WorkScheduler(options.settings.concurrency);
     this.#limit = new UnpackLimit({
       budget: () => options.source.unpackBudget,
       partitionOf: (name) => this.#partitionRuns.get(name),
@@ -137,6 +144,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const onAbort = (): void => this.#stop.abort();
     signal?.addEventListener("abort", onAbort, { once: true });
     source.unpackOnly((feed) => this.#limit.admits(feed));
+    if (this.#joins !== undefined) source.shareEvenly();
     try {
       if (signal?.aborted === true) onAbort();
       for (;;) {
@@ -279,8 +287,23 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     }
   }
 
+  #newJoinScheduler(join: JoinSettings): JoinScheduler<Key, Value> {
+    const { cluster, scope, table, settings } = this.#options;
+    return new JoinScheduler({
+      ...join,
+      cluster,
+      scope,
+      table,
+      concurrency: settings.concurrency,
+      signal: this.#stop.signal,
+      onAnswers: () => this.proceed(),
+      onFailure: (error) => this.fail(error),
+    });
+  }
+
   #addBatch(taken: OwnedBatch<Key, Value>): void {
     const partitionRun = this.#partitionRunOf(taken);
+    this.#joins?.onBatch(taken.position);
     partitionRun.addBatch(taken.batch);
     this.#fill(partitionRun);
     this.proceed();
@@ -290,10 +313,11 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const key = partitionName(position);
     const known = this.#partitionRuns.get(key);
     if (known?.position === position) return known;
-    const { settings, table, results } = this.#options;
+    const { settings, table, results, join } = this.#options;
     const partitionRun = new PartitionRun<Key, Value>({
       position,
-      order: settings.orderBy,
+      order: join === undefined ? settings.orderBy : "partition",
+      lookahead: join && MERGE_LOOKAHEAD,
       readAhead: settings.readAhead,
       limit: this.#limit,
       owned: table.signalOf(position),
@@ -469,7 +493,10 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   #removePartitionRun(partitionRun: PartitionRun<Key, Value>, end: () => unknown): void {
     const key = partitionName(partitionRun.position);
-    if (this.#partitionRuns.get(key) === partitionRun) this.#partitionRuns.delete(key);
+    if (this.#partitionRuns.get(key) === partitionRun) {
+      this.#partitionRuns.delete(key);
+      this.#joins?.onRemoved(partitionRun.position);
+    }
     const { table } = this.#options;
     const isOurs = table.get(partitionRun.position) === partitionRun.position;
     if (partitionRun.isStuck && isOurs) table.resume(partitionRun.position, "run");
@@ -478,6 +505,12 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   #watchStuck(): void {
     this.#stuckTimer = this.#cluster.environment.timers.after(STUCK_MS, () => this.#watchStuck());
+    // In the even fetch buffer of a join, a partition that waits takes no room from the others.
+    if (this.#joins !== undefined) {
+      this.#joins.watch();
+      this.proceed();
+      return;
+    }
     pauseStuckPartitions(this.#partitionRuns.values(), this.#options.table, (partitionRun) =>
       this.#fill(partitionRun, "full"),
     );

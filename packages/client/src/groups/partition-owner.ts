@@ -56,7 +56,7 @@ const LEAVE_TIMEOUT_MS = 5_000;
 export class PartitionOwner {
   readonly #cluster: Cluster;
   readonly #options: PartitionOwnerOptions;
-  readonly #settings: ConsumerSettings;
+  #settings: ConsumerSettings;
   readonly #scope: Scope;
   readonly #table: PartitionTable;
   /** Closes when the consumer begins to close, which ends every wait of its reader. */
@@ -139,6 +139,14 @@ export class PartitionOwner {
       throw error;
     });
     await this.reading.race(this.#starting, signal);
+  }
+
+  /** Asks the group to give the same partition of all topics to one member, from now on. */
+  assignTogether(): void {
+    const assignor = "range";
+    if (this.#settings.assignor === assignor) return;
+    this.#settings = { ...this.#settings, assignor };
+    this.#member?.session.useAssignor(assignor);
   }
 
   /** Waits for the coordinator's next answer if the event loop was blocked for long. */

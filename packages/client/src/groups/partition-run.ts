@@ -85,15 +85,17 @@ export class PartitionRun<Key, Value> {
     readonly position: PartitionPosition;
     readonly order: WorkOrder;
     readonly readAhead: number;
+    /** How many records its window needs in order by partition. Default: two. */
+    readonly lookahead?: number | undefined;
     readonly limit: UnpackLimit;
     /** Aborts when the partition is removed. */
     readonly owned: AbortSignal;
     readonly results?: ResultSink | undefined;
   }) {
-    const { position, order, readAhead, owned, results } = options;
+    const { position, order, readAhead, lookahead = NEEDED_IN_ORDER, owned, results } = options;
     this.position = position;
     this.#isKeyed = order === "key";
-    this.#neededCount = order === "partition" ? NEEDED_IN_ORDER : readAhead;
+    this.#neededCount = order === "partition" ? lookahead : readAhead;
     this.#isSequential = order === "partition";
     this.#limit = options.limit;
     const offset = position.delivered;

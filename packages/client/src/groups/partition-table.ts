@@ -12,9 +12,13 @@ import type { StartOffset } from "./start-offsets.ts";
  */
 type Pauser = "user" | "run" | "assigning";
 
-interface Row {
+/** How far an assigned partition has been fetched and read. */
+export interface AssignedRow {
   readonly feed: Feed;
   readonly position: PartitionPosition;
+}
+
+interface Row extends AssignedRow {
   /** Aborts when the partition is removed. */
   readonly ownership: AbortController;
   readonly pausedBy: Set<Pauser>;
@@ -92,6 +96,11 @@ export class PartitionTable {
 
   get(partition: TopicPartition): PartitionPosition | undefined {
     return this.#positions.get(partition);
+  }
+
+  /** The feed and the position of an assigned partition. */
+  rowOf(partition: TopicPartition): AssignedRow | undefined {
+    return this.#rows.get(partitionName(partition));
   }
 
   /** Throws FENCED_MEMBER_EPOCH unless the consumer has had these partitions all the time. */

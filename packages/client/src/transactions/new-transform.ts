@@ -70,8 +70,12 @@ export function newTransform<Key, Value>(
     states,
     onDoubt,
   });
+  const topics = [...new Set(consumer.topics)];
+  const isJoin = states !== undefined && topics.length > 1;
+  if (isJoin) owner.assignTogether();
   const reader: HandlerRun<Key, Value> = new HandlerRun({
     ...run,
+    join: isJoin ? { topics, timeMsOf: recordTimeMs } : undefined,
     handler: (record, context) => {
       transform.blocks.watch();
       if (states === undefined)

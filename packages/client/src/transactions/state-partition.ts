@@ -169,7 +169,7 @@ export class StatePartition {
     const message =
       `transform: this member does not have partition ${this.partition} of each of ${topics}. ` +
       "Restore any that was deleted. Topics that share states need the same number of partitions, " +
-      'and all members assignor: "range"';
+      "and all members of the group need the same topics";
     return new CodedError("INVALID_CONFIG", message);
   }
 }

@@ -90,7 +90,7 @@ export function statesSerde({ topic, value = json() }: TransformStatesOptions): 
 export function statesSettings(
   { topic, idleMs }: TransformStatesOptions,
   consumer: ConsumerSettings,
-  { orderBy, concurrency }: RunSettings,
+  { orderBy }: RunSettings,
 ) {
   const refuse = (problem: string): never => {
     throw new CodedError("INVALID_CONFIG", `transform with states: ${problem}`);
@@ -101,11 +101,6 @@ export function statesSettings(
   if (consumer.topicPrefixes.length > 0) refuse("name the topics, instead of topicPrefixes");
   if (inputTopics.includes(topic))
     refuse(`${topic} cannot be both an input and the topic of the states`);
-  if (inputTopics.length > 1) {
-    const why = "because its topics share their states";
-    if (consumer.assignor !== "range") refuse(`the consumer needs assignor: "range", ${why}`);
-    if (concurrency > 1 || orderBy === "key") refuse(`leave out concurrency and orderBy, ${why}`);
-  }
   const { from, rebalanceTimeoutMs } = consumer;
   return { topic, idleMs, inputTopics, from, rebalanceTimeoutMs };
 }
