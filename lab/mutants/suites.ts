@@ -175,7 +175,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "followers",
     planted: PLANTED_IN_FOLLOWERS,
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
-    checks: [seeds("followers", 60)],
+    checks: [seeds("followers", 60), check("partition/src/io/read-lease")],
   },
   {
     name: "mending",

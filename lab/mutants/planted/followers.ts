@@ -6,7 +6,7 @@ const LEASES = "packages/server/replicas/src/hosting/read-leases.ts";
 const ROUTES = "packages/client/src/fetch/follower-routes.ts";
 const FOLLOWER_END = "readEnd(request, this.#state);\n    if (offset >= endOffset)";
 
-/** Bugs in reads from followers, which the simulation alone must find. */
+/** Bugs in reads from followers. */
 export const PLANTED_IN_FOLLOWERS: readonly Mutant[] = [
   {
     id: "a follower serves uncommitted records",
