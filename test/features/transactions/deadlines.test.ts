@@ -55,7 +55,7 @@ async function newRig(partitions = 1) {
     relay: () =>
       start("relay", ["raw"], { handler: ({ key, value }) => ({ topic: "beats", key, value }) }),
     silent: () => read("silent").then((texts) => texts.toSorted()),
-    async stored(topic = "devices") {
+    stored: async (topic = "devices") => {
       const fold = (_state, record) => record.value ?? undefined;
       const view = await log.materialize({ topic, ...SERDES, fold });
       return [...view.entries()].map(([key]) => JSON.parse(key).join(".")).toSorted();
@@ -189,13 +189,34 @@ describe("onExpiry", () => {
     await expect(instance.running).rejects.toMatchObject({ code: "REQUEST_TIMED_OUT" });
   });
 
+  it("may finish while its consumer closes", async () => {
+    const { cluster, send, watch, silent } = await newRig();
+    await send("beats", "a", 1);
+    const [began, gate] = [Promise.withResolvers(), Promise.withResolvers()];
+    const onExpiry = async (expired) => {
+      began.resolve(undefined);
+      await gate.promise;
+      return WATCH.onExpiry(expired);
+    };
+    await watch().finish();
+    await cluster.advance(HOUR_MS);
+    const { consumer } = watch({ onExpiry });
+    await began.promise;
+    const closing = consumer.close();
+    expect(await silent()).toEqual([]);
+    gate.resolve(undefined);
+    await closing;
+    expect(await silent()).toEqual(["a=1"]);
+  });
+
   it("counts once if a record takes its key while it runs", async () => {
     const { cluster, send, watch, silent } = await newRig();
     await send("beats", "a", 1);
     const [began, gate] = [Promise.withResolvers(), Promise.withResolvers()];
     const calls: unknown[] = [];
     const onExpiry = async (expired) => {
-      if (calls.push(expired.key) === 1) await (began.resolve(undefined), gate.promise);
+      began.resolve(undefined);
+      if (calls.push(expired.key) === 1) await gate.promise;
       return WATCH.onExpiry(expired);
     };
     const instance = watch({ onExpiry });
@@ -403,7 +424,7 @@ describe("a good record", () => {
     const deserialize = () => {
       throw new Error("a newer shape");
     };
-    const states = { topic: "devices", value: { serialize: json().serialize, deserialize } };
+    const states = { topic: "devices", value: { serialize: () => Buffer.from("1"), deserialize } };
     const handler = (_record, context) => void context.states.get("last");
     await expect(watch({ states, handler, deadLetter: true }).running).rejects.toThrow(
       'the state "last" of key "a" cannot be read: a newer shape',

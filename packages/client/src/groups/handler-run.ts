@@ -200,7 +200,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const idle = Promise.all(partitionRuns.map((partitionRun) => partitionRun.whenIdle()));
     const defaultMs = this.#isStopped ? DRAIN_MS_DEFAULT : HANDOVER_MS;
     const drainMs = (): number => this.#closeMs ?? this.drainTimeoutMs ?? defaultMs;
-    await this.#options.scope.waitFor(Promise.race([idle, this.#timeIsUp.promise]), drainMs());
+    const done = Promise.all([idle, this.#options.results?.drain(this.#isStopped ? "all" : keys)]);
+    await this.#options.scope.waitFor(Promise.race([done, this.#timeIsUp.promise]), drainMs());
     warnOfRunningHandlers(this.#cluster.environment.logger, partitionRuns, drainMs());
     for (const partitionRun of partitionRuns.filter(({ isDiscarded }) => !isDiscarded)) {
       partitionRun.abort(

@@ -11,4 +11,6 @@ export interface ResultSink {
   finish(record: ConsumedRecord<unknown, unknown>, result: unknown): unknown;
   /** Gets a record's result in the step in which its partition's `passed` offset goes beyond it. */
   add(position: PartitionPosition, offset: number, result: unknown): void;
+  /** Resolves when the sink's own work on these partitions has ended. It gets the handlers' time. */
+  drain(partitions: ReadonlySet<string> | "all"): Promise<void> | undefined;
 }

@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { listOffsets } from "../connection/list-offsets.ts";
+import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
 import type { ExpiryRunner } from "./expiry-runner.ts";
 import type { FrontWait } from "./front-wait.ts";
 import type { OwnedStates } from "./owned-states.ts";
@@ -31,13 +32,32 @@ interface WatchDependencies {
 export class DeadlineWatch {
   readonly #deps: WatchDependencies;
   readonly #horizons = new WeakMap<StatePartition, Horizon>();
+  readonly #stop = new AbortController();
+  /** The partition whose states are expiring. */
+  #current: { readonly own: StatePartition; readonly expiring: Promise<void> } | undefined;
 
   constructor(deps: WatchDependencies) {
     this.#deps = deps;
   }
 
-  /** Never resolves. Rejects when the signal aborts, or when `onExpiry` has failed for good. */
-  async run(signal: AbortSignal): Promise<never> {
+  /** Resolves when the signal aborts or all is drained. Rejects if `onExpiry` fails for good. */
+  async run(closing: AbortSignal): Promise<void> {
+    const signal = AbortSignal.any([closing, this.#stop.signal]);
+    await this.#watch(signal).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
+  }
+
+  /** Resolves when no expiry runs in inputs that are being given up. None starts after "all". */
+  async drain(inputs: ReadonlySet<string> | "all"): Promise<void> {
+    if (inputs === "all") this.#stop.abort();
+    const isLeaving = (input: TopicPartition) =>
+      inputs === "all" || inputs.has(partitionName(input));
+    if (this.#current?.own.inputs.some(isLeaving))
+      await Promise.allSettled([this.#current.expiring]);
+  }
+
+  async #watch(signal: AbortSignal): Promise<never> {
     const { context, owned } = this.#deps;
     for (;;) {
       await this.#expireBehindHorizons(signal);
@@ -90,7 +110,8 @@ export class DeadlineWatch {
       const horizon = this.#horizons.get(own);
       if (horizon?.ends.every((end, at) => (own.inputs[at]?.passed ?? 0) >= end) !== true) continue;
       this.#horizons.delete(own);
-      await runner.expireDue(own, horizon.timeMs, signal);
+      this.#current = { own, expiring: runner.expireDue(own, horizon.timeMs, signal) };
+      await this.#current.expiring.finally(() => (this.#current = undefined));
     }
   }
 }

@@ -37,8 +37,8 @@ interface RunnerDependencies {
 interface DueWork {
   readonly own: StatePartition;
   readonly dueByMs: number;
-  /** Aborts when the transform begins to end, or the partition's states are dropped. */
-  readonly signal: AbortSignal;
+  /** Aborts when no further expiry may start. */
+  readonly stop: AbortSignal;
 }
 
 /**
@@ -64,10 +64,10 @@ export class ExpiryRunner {
   }
 
   /** Rejects when `onExpiry` has failed for good. There is no record to make a dead letter of. */
-  async expireDue(own: StatePartition, dueByMs: number, ending: AbortSignal): Promise<void> {
+  async expireDue(own: StatePartition, dueByMs: number, stop: AbortSignal): Promise<void> {
     const { context, settings } = this.#deps;
-    const work = { own, dueByMs, signal: AbortSignal.any([ending, own.signal]) };
-    for (let hasProgress = true; hasProgress && this.#mayRun(work);) {
+    const work = { own, dueByMs, stop };
+    for (let hasProgress = true; hasProgress && this.#mayStart(work);) {
       const keys = own.states.schedule.take(dueByMs, SLICE_KEYS);
       const left = keys.values();
       const length = Math.min(settings.concurrency, keys.length);
@@ -78,8 +78,8 @@ export class ExpiryRunner {
     }
   }
 
-  #mayRun({ own, signal }: DueWork): boolean {
-    return !signal.aborted && own.isActive;
+  #mayStart({ own, stop }: DueWork): boolean {
+    return !stop.aborted && !own.isDropped && own.isActive;
   }
 
   /** Resolves with the number of keys whose states have expired. */
@@ -89,7 +89,7 @@ export class ExpiryRunner {
     for (const key of keys) {
       if (yielder.isDue) await yielder.yield();
       if (sink.isFull) await sink.flush();
-      if (owned.isLoading || !this.#mayRun(work)) break;
+      if (owned.isLoading) break;
       if (await this.#expire(work, key)) count++;
     }
     return count;
@@ -98,7 +98,7 @@ export class ExpiryRunner {
   async #expire(work: DueWork, key: string): Promise<boolean> {
     const { context, owned, sink } = this.#deps;
     const { own, dueByMs } = work;
-    for (let attempt = 1; this.#mayRun(work); attempt++) {
+    for (let attempt = 1; this.#mayStart(work); attempt++) {
       const due = own.states.draftIfDue(key, dueByMs, context.clock.nowMs());
       if (due === undefined) break;
       own.states.noteRunning(due.draft);
@@ -107,10 +107,10 @@ export class ExpiryRunner {
         outputs = await this.#call(work, due, attempt);
       } catch (error) {
         own.states.endRunning(due.draft);
-        if (this.#mayRun(work)) await this.#backOff(work, { attempt, error });
+        if (this.#mayStart(work)) await this.#backOff(work, { attempt, error });
         continue;
       }
-      if (!own.states.endRunning(due.draft) || !this.#mayRun(work)) break;
+      if (!own.states.endRunning(due.draft) || own.isDropped || own.isOutdated()) break;
       owned.apply(own.states, due.draft);
       sink.addExpiry(own, Object.assign(outputs, { hasExpiries: true }));
       return true;
@@ -123,7 +123,7 @@ export class ExpiryRunner {
     const { timeoutMs } = settings;
     if (due.atMs === undefined) return [];
     sink.blocks.watch();
-    const call = new CallContext(attempt, work.signal);
+    const call = new CallContext(attempt, work.own.signal);
     try {
       const calling = expiries.expire(due.draft, call, due.atMs, work.dueByMs);
       if (timeoutMs === undefined) return await calling;
@@ -140,7 +140,7 @@ export class ExpiryRunner {
     const delayMs = retryDelayMs(settings.retry, failure, context.cluster.environment.random);
     if (delayMs === undefined) throw error ?? new Error("onExpiry failed without an error");
     this.#failures.note({ partition: work.own.partition, attempt }, "has failed", error);
-    await context.scope.sleep(delayMs, work.signal).catch(() => {
+    await context.scope.sleep(delayMs, work.stop).catch(() => {
       // The partition's next owner makes the next attempt.
     });
   }

@@ -25,8 +25,8 @@ export interface StateParts {
   readonly records: StatefulHandler;
   readonly commits: StateCommits;
   readonly front: FrontWait;
-  /** Lets the states of silent keys expire until the signal aborts, and then rejects. */
-  watchDeadlines(sink: ExpirySink, signal: AbortSignal): Promise<never>;
+  /** Made once the transform exists, which takes the results of expiries. */
+  newWatch(sink: ExpirySink): DeadlineWatch;
 }
 
 interface StatesDependencies extends LoadListener {
@@ -61,10 +61,10 @@ export function newStates(options: TransformStatesOptions, deps: StatesDependenc
     records: new StatefulHandler({ context, owned, serde, handler, expiries }),
     commits: new StateCommits(owned, context, onExpiry !== undefined),
     front,
-    watchDeadlines: (sink, signal) => {
+    newWatch: (sink) => {
       const { yielder } = run.source;
       const runner = new ExpiryRunner({ context, owned, expiries, sink, settings, yielder });
-      return new DeadlineWatch({ context, owned, front, runner }).run(signal);
+      return new DeadlineWatch({ context, owned, front, runner });
     },
   };
 }

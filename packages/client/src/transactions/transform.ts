@@ -13,6 +13,7 @@ import { RecordProducer } from "../produce/record-producer.ts";
 import type { ProducerOptions } from "../produce/producer-options.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { BlockWatch } from "./block-watch.ts";
+import type { DeadlineWatch } from "./deadline-watch.ts";
 import type { ExpirySink } from "./expiry-runner.ts";
 import type { StateParts } from "./new-states.ts";
 import { OutputBuffer, type Outputs } from "./output-buffer.ts";
@@ -93,6 +94,7 @@ export class Transform implements ResultSink, ExpirySink {
   readonly #deps: TransformDependencies;
   readonly #runner: TransactionRunner;
   readonly #buffer = new OutputBuffer();
+  readonly #deadlines: DeadlineWatch | undefined;
   readonly blocks: BlockWatch;
   #handlers: Handlers | undefined;
   /** Of the latest transaction. */
@@ -117,6 +119,7 @@ export class Transform implements ResultSink, ExpirySink {
   constructor(cluster: Cluster, deps: TransformDependencies) {
     this.#cluster = cluster;
     this.#deps = deps;
+    this.#deadlines = deps.states?.newWatch(this);
     this.#runner = new TransactionRunner(cluster, {
       options: deps.producer,
       scope: deps.scope,
@@ -171,6 +174,10 @@ export class Transform implements ResultSink, ExpirySink {
     this.#wake?.();
   }
 
+  drain(partitions: ReadonlySet<string> | "all"): Promise<void> | undefined {
+    return this.#deadlines?.drain(partitions);
+  }
+
   /** Resolves when all that is done now has been committed or taken back. */
   flush(): Promise<void> {
     if (this.#hasEnded) return Promise.resolve();
@@ -191,7 +198,8 @@ export class Transform implements ResultSink, ExpirySink {
       await this.#persist(() => reading.race(this.#runner.ready(reading.signal), signal));
       const committing = this.#commitAll(handlers);
       committing.catch((error: unknown) => handlers.fail(error));
-      const [outcome] = await Promise.allSettled([this.#handleAll(handlers)]);
+      this.#deadlines?.run(reading.signal).catch((error: unknown) => handlers.fail(error));
+      const [outcome] = await Promise.allSettled([handlers.run()]);
       this.#isEnding = true;
       this.#wake?.();
       await committing;
@@ -216,17 +224,6 @@ export class Transform implements ResultSink, ExpirySink {
       const { wasSought, isBehindHole, committed, start } = position;
       if (!wasSought && !isBehindHole) table.rewindTo(position, committed < 0 ? start : committed);
     }
-  }
-
-  /** Runs the handlers, and beside them the expiries of silent keys. */
-  async #handleAll(handlers: Handlers): Promise<void> {
-    const { states, reading } = this.#deps;
-    const ended = new AbortController();
-    const signal = AbortSignal.any([ended.signal, reading.signal]);
-    states?.watchDeadlines(this, signal).catch((error: unknown) => {
-      if (!signal.aborted) handlers.fail(error);
-    });
-    await handlers.run().finally(() => ended.abort());
   }
 
   async #commitAll(handlers: Handlers): Promise<void> {
