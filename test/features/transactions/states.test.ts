@@ -225,13 +225,8 @@ describe("a transform with states stops, and says how to rebuild,", () => {
   it.each([
     [
       "its group was reset",
-      "was reset",
+      "moved back",
       ({ topic }) => admin().resetOffsets(topic, { to: "earliest" }),
-    ],
-    [
-      "its group has skipped records",
-      "was reset",
-      ({ topic }) => admin().resetOffsets(topic, { to: "latest" }),
     ],
     ["its group was deleted", "was reset or deleted", ({ topic }) => admin().deleteGroup(topic)],
     [
@@ -253,12 +248,15 @@ describe("a transform with states stops, and says how to rebuild,", () => {
     [
       "records of its states were deleted",
       "records of that topic were deleted",
-      async ({ states }) => {
+      async ({ topic, states }) => {
+        const offsets = await offsetsOf(topic);
+        await admin().deleteGroup(topic);
         const setPolicy = (policy) =>
           admin().alterConfig(states.topic, { set: { "cleanup.policy": policy } });
         await setPolicy("delete");
         await admin().deleteRecords(states.topic, { before: { offset: 1 } });
         await setPolicy("compact");
+        await admin().commitOffsets(topic, offsets);
       },
     ],
     [
@@ -311,7 +309,7 @@ describe("a transform with states stops, and says how to rebuild,", () => {
     );
   });
 
-  it("after a seek", async () => {
+  it("after a seek back", async () => {
     const meter = await newMeter();
     await meter.send("ann", 1);
     await using instance = meter.start();
@@ -411,7 +409,7 @@ describe("the totals stay complete", () => {
     await meter.run();
     for (const value of [2, 4]) await meter.send("ann", value);
     await admin().deleteRecords(meter.topic, { before: { offset: 2 } });
-    await expect(meter.run()).rejects.toThrow('autoOffsetReset: "earliest". Do not reset');
+    await expect(meter.run()).rejects.toThrow('autoOffsetReset: "earliest"');
     await meter.run({}, { autoOffsetReset: "earliest" });
     expect(await meter.stored()).toEqual({ "ann.n": 5 });
   });

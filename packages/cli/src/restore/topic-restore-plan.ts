@@ -1,5 +1,5 @@
 import type { PlannedOperation } from "@stratalog/access";
-import { CodedError, formatBytes } from "@stratalog/base";
+import { basisAfterRestore, CodedError, formatBytes } from "@stratalog/base";
 import type { ArchivedTopic, RestoreReport } from "@stratalog/broker";
 import { type ImportTarget, SOURCE_SETTING } from "@stratalog/kafka-import";
 import {
@@ -82,7 +82,8 @@ export function planTopicRestore(
           offsets.find((one) => one.partition === partition) ?? {};
         // New records reuse the offsets of those that were never uploaded, and must not be skipped.
         const within = Math.min(Math.max(offset, range.startOffset), range.endOffset);
-        return { topic: name, partition, offset: within, metadata };
+        const basis = basisAfterRestore(metadata, range.endOffset);
+        return { topic: name, partition, offset: within, metadata: basis || metadata };
       }),
     })),
     queues: (isCopy ? [] : queues).map((one) => {

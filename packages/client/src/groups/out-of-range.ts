@@ -17,7 +17,7 @@ interface ResetDependencies {
   readonly table: PartitionTable;
   readonly queue: Pick<BatchQueue<unknown, unknown>, "fetcher" | "failAt">;
   readonly moveTo: (partition: TopicPartition, offset: number) => void;
-  /** Whether a transform with states reads, which would not survive a reset of its group. */
+  /** Whether a transform with states reads, which cannot read its input again. */
   readonly hasStates: boolean;
 }
 
@@ -31,7 +31,7 @@ export async function resetFeed(
   deps: ResetDependencies,
 ): Promise<void> {
   if (isMissedTombstones(error)) return passTombstones(feed, error, deps);
-  const { cluster, scope, settings, table, queue, hasStates } = deps;
+  const { cluster, scope, settings, table, queue } = deps;
   const { topic, partition, position: missingOffset } = feed;
   const isRecreated = error.details["isNewTopic"] === true;
   const { logStartOffset } = error.details;
@@ -44,7 +44,7 @@ export async function resetFeed(
   if (asked === "none" && !losesNothing) {
     queue.failAt(
       feed,
-      isRecreated ? error : outOfRangeError(feed, error, { ...settings, isDeleted, hasStates }),
+      isRecreated ? error : outOfRangeError(feed, error, { ...settings, isDeleted }),
     );
     return;
   }
@@ -68,15 +68,11 @@ export async function resetFeed(
     if (offset === undefined) return;
     // The fetcher is ahead of the application. `moveTo` would drop the records between the two,
     // which the broker may have deleted by now. `skip` keeps them, and moves only the fetcher.
-    const position = table.positionOf(feed);
-    const processedOffset = position?.passed ?? missingOffset;
-    const wasSought = position?.wasSought === true;
+    const processedOffset = table.positionOf(feed)?.passed ?? missingOffset;
     const hasUnprocessedRecords = processedOffset < missingOffset;
     const continuesLater = offset >= missingOffset && !isRecreated;
     if (hasUnprocessedRecords && continuesLater) queue.fetcher.skip(feed, offset);
     else deps.moveTo(feed, offset);
-    // The application has chosen to go on without deleted records, and so do its states.
-    if (isDeleted && position !== undefined) position.wasSought = wasSought;
   } catch (failure) {
     if (scope.isClosed) return;
     queue.failAt(feed, CodedError.from(failure));
@@ -117,9 +113,9 @@ function wayPastTombstones(
 function outOfRangeError(
   { topic, partition, position }: Feed,
   cause: CodedError,
-  reader: ConsumerSettings & { readonly isDeleted: boolean; readonly hasStates: boolean },
+  reader: ConsumerSettings & { readonly isDeleted: boolean },
 ): CodedError {
-  const { group, assign, isDeleted, hasStates } = reader;
+  const { group, assign, isDeleted } = reader;
   const [flag, reset] = isDeleted ? ["start", "earliest"] : ["end", "latest"];
   const once =
     assign === undefined
@@ -131,11 +127,7 @@ function outOfRangeError(
       `${position} were deleted before they were read. To go on without them`
     : `ends at offset ${String(cause.details["endOffset"])}, before the position ${position}, so it is ` +
       "unclear which records were read. To go on at its end";
-  const always = `set autoOffsetReset: "${reset}"`;
-  const cure =
-    hasStates && isDeleted
-      ? `${always}. Do not reset the group, because its states would then have to be rebuilt`
-      : `${once}. To always do that in a program, ${always}`;
+  const cure = `${once}. To always do that in a program, set autoOffsetReset: "${reset}"`;
   const message = `${topic}/${partition} ${problem}, ${cure}`;
   return new CodedError("OFFSET_OUT_OF_RANGE", message, { details: cause.details, cause });
 }

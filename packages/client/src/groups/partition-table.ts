@@ -163,6 +163,7 @@ export class PartitionTable {
     // A seek is a new beginning, so the tombstones that are gone by now are no gap.
     if (offset !== position.passed || feed.state === "stopped") feed.compactedTo = undefined;
     position.wasSought ||= offset !== position.passed;
+    position.wasSoughtBack ||= offset < position.passed;
     position.moveTo(offset);
     this.moves.forget(partition);
     this.#fetcher.seek(feed, offset);

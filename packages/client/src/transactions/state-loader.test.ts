@@ -1,14 +1,19 @@
+import { basisText } from "@stratalog/base";
 import { expect, it, vi } from "vitest";
 import { fetchStored } from "../groups/start-offsets.ts";
-import { basisText, staleStates } from "./core/states-basis.ts";
 import { loadCheckedStates } from "./state-loader.ts";
 
-const TOPIC = vi.hoisted(() => ({ origin: "cluster/id", leaders: [{}] }));
+const TOPIC = vi.hoisted(() => {
+  return { name: "in", origin: "cluster/id", topicId: "id", formerTopicIds: [], leaders: [{}] };
+});
+const { signal } = new AbortController();
 const WANTED = {
   group: "sums",
   topic: "states",
   partition: 0,
+  inputTopics: ["in"],
   inputs: [{ topic: "in", partition: 0 }],
+  scope: { signal },
 };
 
 vi.mock("../groups/start-offsets.ts");
@@ -16,23 +21,24 @@ vi.mock("../connection/list-offsets.ts", () => ({ listOffsets: async () => [] })
 vi.mock("../replay/newest-topic.ts", () => ({ wholeTopic: async () => TOPIC }));
 vi.mock("./states-topic.ts", () => ({ openStatesTopic: async () => TOPIC }));
 vi.mock("./state-reader.ts", () => ({
-  loadStates: () => Promise.reject(staleStates(WANTED, "they are ahead")),
+  loadStates: async () => ({ offsetSum: 7, inputs: [{ topic: "in", topicId: "id", offset: 7 }] }),
 }));
 
-/** Loads states that are ahead of the group's offset, which is `before` and then `after` the load. */
+/** Loads states of offset 7, while the group's offset is `before` and then `after` the load. */
 function loadAhead(before: number, after: number) {
-  for (const offset of [before, after]) {
+  const storedAt = (offset: number) => {
     const basis = { states: TOPIC.origin, input: TOPIC.origin, partitionCount: 1, offset };
-    vi.mocked(fetchStored).mockResolvedValueOnce({
+    return {
       committed: new Map([["in/0", offset]]),
       metadata: new Map([["in/0", basisText(basis)]]),
-    });
-  }
-  return loadCheckedStates({ time: { nowMs: () => 0 } }, WANTED, new AbortController().signal);
+    };
+  };
+  vi.mocked(fetchStored).mockResolvedValueOnce(storedAt(before)).mockResolvedValue(storedAt(after));
+  return loadCheckedStates({ time: { nowMs: () => 0 } }, WANTED, signal);
 }
 
 it("refuses states that are ahead of the group's offset", async () => {
-  await expect(loadAhead(6, 6)).rejects.toThrow("they are ahead");
+  await expect(loadAhead(6, 6)).rejects.toThrow("They can go on at offset 7 of in/0");
 });
 
 it("does not refuse them if the partition's next owner has committed during the load", async () => {

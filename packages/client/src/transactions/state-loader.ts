@@ -1,22 +1,29 @@
-import { CodedError } from "@stratalog/base";
+import { basisIn, CodedError, type StatesBasis } from "@stratalog/base";
 import { addPartitions } from "../admin/topic-changes.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { callCoordinator } from "../connection/group-calls.ts";
+import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import { listOffsets } from "../connection/list-offsets.ts";
-import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
 import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
-import { fetchStored } from "../groups/start-offsets.ts";
 import { wholeTopic } from "../replay/newest-topic.ts";
 import { notesIn, type OffsetNotes } from "./core/offset-notes.ts";
 import { StateTable } from "./core/state-table.ts";
 import {
-  basisMismatch,
   GROWN,
-  hasBasis,
-  type StatesBasis,
+  lateStart,
+  movedOffsets,
   staleStates,
+  unknownPosition,
 } from "./core/states-basis.ts";
+import { type InputPosition, judgeStates, sumOf } from "./core/states-verdict.ts";
+import { neededOffsets } from "./needed-offsets.ts";
+import {
+  allOffsets,
+  committedOffsets,
+  findFacts,
+  hasCommitted,
+  type InputOffset,
+} from "./state-facts.ts";
 import { loadStates } from "./state-reader.ts";
 import { openStatesTopic } from "./states-topic.ts";
 
@@ -26,6 +33,9 @@ export interface StatesToLoad {
   readonly topic: string;
   readonly idleMs: number | undefined;
   readonly from: ConsumerSettings["from"];
+  readonly inputTopics: readonly string[];
+  /** Closes when the transform ends. */
+  readonly scope: { readonly signal: AbortSignal };
   readonly partition: number;
   /** That partition of each input topic. */
   readonly inputs: readonly PartitionPosition[];
@@ -35,17 +45,16 @@ export interface StatesToLoad {
 export interface LoadedStates {
   readonly table: StateTable;
   /** For each input, in their order. */
-  readonly bases: readonly Omit<StatesBasis, "offset">[];
-  /** Whether a transform with states has committed an offset of the partition. */
+  readonly bases: readonly Pick<StatesBasis, "states" | "input" | "partitionCount">[];
+  /** The metadata of each input's committed offset. */
+  readonly metadata: readonly string[];
+  /** Where the states are in their earlier inputs, which may come back. */
+  readonly leftOut: readonly InputPosition[];
+  /** The sum of the offsets at the states' last change. */
+  readonly changedAt: number;
+  /** Whether the states depend on the offsets of the partition. */
   readonly hasBegun: boolean;
   readonly notes: OffsetNotes;
-}
-
-/** What the group has committed in one input. */
-interface InputOffset {
-  readonly input: PartitionPosition;
-  readonly offset: number;
-  readonly metadata: string;
 }
 
 /**
@@ -59,44 +68,70 @@ export async function loadCheckedStates(
   wanted: StatesToLoad,
   signal: AbortSignal,
 ): Promise<LoadedStates | undefined> {
-  const offsets = await committedOffsets(cluster, wanted, signal);
+  const site = { ...wanted, signal };
+  const offsets = await committedOffsets(cluster, site);
   try {
     return await loadAt(cluster, { ...wanted, offsets }, signal);
   } catch (error) {
-    if (CodedError.from(error).code !== "INVALID_CONFIG") throw error;
-    const later = await committedOffsets(cluster, wanted, signal);
-    if (later.every(({ metadata }, at) => metadata === offsets[at]?.metadata)) throw error;
-    return undefined;
+    const isRefused = CodedError.from(error).code === "INVALID_CONFIG";
+    if (isRefused && (await hasCommitted(cluster, site, offsets))) return undefined;
+    throw error;
   }
-}
-
-async function committedOffsets(
-  cluster: Cluster,
-  { group, inputs }: StatesToLoad,
-  signal: AbortSignal,
-): Promise<readonly InputOffset[]> {
-  const stored = await fetchStored(cluster, group, { partitions: inputs, signal });
-  return inputs.map((input) => {
-    const name = partitionName(input);
-    return {
-      input,
-      offset: stored.committed.get(name) ?? 0,
-      metadata: stored.metadata.get(name) ?? "",
-    };
-  });
 }
 
 async function loadAt(
   cluster: Cluster,
   wanted: StatesToLoad & { readonly offsets: readonly InputOffset[] },
   signal: AbortSignal,
-): Promise<LoadedStates> {
+): Promise<LoadedStates | undefined> {
   const { group, topic, idleMs, partition, inputs, offsets } = wanted;
-  const hasBegun = offsets.some(({ metadata }) => hasBasis(metadata));
   const known = await Promise.all(inputs.map((input) => wholeTopic(cluster, input.topic, signal)));
+  const own = await fittingTopic(cluster, { ...wanted, known }, signal);
+  const notes = notesIn(offsets.find(({ metadata }) => basisIn(metadata))?.metadata ?? "");
+  const sinceMs = notes.idleSinceMs ?? Math.floor(cluster.time.nowMs());
+  const table = new StateTable(idleMs === undefined ? undefined : { idleMs, sinceMs });
+  const position = await loadStates(cluster, { group, topic, partition, signal }, table);
+  const site = { ...wanted, own, known, signal };
+  const starts = inputs.map(({ start }) => start);
+  const verdict = judgeStates(await findFacts(cluster, site, { offsets, position, starts }));
+  const refused = verdict.inputs.find(({ kind }) => kind !== "goes-on" && kind !== "new");
+  if (refused?.kind === "move") {
+    if (await hasCommitted(cluster, site, offsets)) return undefined;
+    const needed = await neededOffsets(cluster, { ...site, signal: wanted.scope.signal }, verdict);
+    throw movedOffsets(wanted, refused, needed);
+  }
+  if (refused?.kind === "unknown") throw unknownPosition(wanted, position);
+  if (refused !== undefined) throw lateStart(wanted, refused.input);
+  const partitionCount = own.leaders.length;
+  return {
+    table,
+    bases: known.map(({ origin }) => ({ states: own.origin, input: origin, partitionCount })),
+    metadata: offsets.map(({ metadata }) => metadata),
+    leftOut: verdict.leftOut,
+    changedAt:
+      position.offsetSum ?? sumOf(verdict.inputs.map(({ input }) => ({ offset: input.next }))),
+    hasBegun: verdict.inputs.some(({ kind }) => kind !== "new"),
+    notes,
+  };
+}
+
+/** The topic of the states. Rejects unless it is whole, and has the partitions of the inputs. */
+async function fittingTopic(
+  cluster: Cluster,
+  wanted: StatesToLoad & {
+    readonly offsets: readonly InputOffset[];
+    readonly known: readonly KnownTopic[];
+  },
+  signal: AbortSignal,
+): Promise<KnownTopic> {
+  const { group, topic, partition, offsets, known } = wanted;
+  const bases = offsets.flatMap(({ metadata }) => basisIn(metadata) ?? []);
   const partitionCount = commonPartitionCount(known);
+  if (bases.some((each) => each.partitionCount !== partitionCount))
+    throw staleStates(wanted, GROWN);
   // A partition without states must not take the name of a topic that could still be restored.
-  const mayCreate = async () => !hasBegun && !(await hasUsedStates(cluster, group, signal));
+  const mayCreate = async () =>
+    bases.length === 0 && !(await hasUsedStates(cluster, group, signal));
   const plan = { name: topic, partitions: partitionCount, mayCreate };
   const own = await openStatesTopic(cluster, plan, signal);
   if (own === undefined) {
@@ -110,30 +145,9 @@ async function loadAt(
       `${partitionCount}. Name a topic that does not exist, which transform then creates`;
     throw new CodedError("INVALID_CONFIG", message, { details: { topic } });
   }
-  const bases = known.map(({ origin }) => ({ states: own.origin, input: origin, partitionCount }));
-  for (const [at, basis] of bases.entries()) {
-    const { offset, metadata } = offsets[at] ?? { offset: 0, metadata: "" };
-    const why = hasBasis(metadata)
-      ? basisMismatch(metadata, { ...basis, offset })
-      : `the input ${known[at]?.name} is new, or the group's offset in it was moved`;
-    if (hasBegun && why !== undefined) throw staleStates(wanted, why);
-  }
-  const notes = notesIn(offsets.find(({ metadata }) => hasBasis(metadata))?.metadata ?? "");
-  const sinceMs = notes.idleSinceMs ?? Math.floor(cluster.time.nowMs());
-  const table = new StateTable(idleMs === undefined ? undefined : { idleMs, sinceMs });
-  const offsetSum = hasBegun ? offsets.reduce((sum, { offset }) => sum + offset, 0) : Infinity;
-  const place = { topic, partition, signal };
-  if ((await earliestOf(cluster, place, signal)) > 0) {
-    throw staleStates(wanted, "records of that topic were deleted");
-  }
-  if ((await loadStates(cluster, place, table, [group, offsetSum])) && !hasBegun) {
-    const why = "the group was reset or deleted, has run without its states, or has a new input";
-    throw staleStates(wanted, why);
-  }
-  for (const { input, offset } of hasBegun ? [] : offsets) {
-    await checkStart(cluster, { ...wanted, input, start: Math.max(offset, input.start) }, signal);
-  }
-  return { table, bases, hasBegun, notes };
+  const [first] = await listOffsets(cluster, [{ topic, partition, at: "earliest" }], signal);
+  if ((first?.offset ?? 0) > 0) throw staleStates(wanted, "records of that topic were deleted");
+  return differs ? await wholeTopic(cluster, topic, signal) : own;
 }
 
 /**
@@ -154,43 +168,14 @@ async function followsInput(
   return (await wholeTopic(cluster, name, signal)).leaders.length === partitions;
 }
 
-/** Rejects if new states would lack the first records of an input, unless `from` has said so. */
-async function checkStart(
-  cluster: Cluster,
-  first: Pick<StatesToLoad, "from"> & { readonly input: TopicPartition; readonly start: number },
-  signal: AbortSignal,
-): Promise<void> {
-  const { from, input, start } = first;
-  if (start === 0 || (from !== undefined && from !== "earliest")) return;
-  const isDeleted = start <= (await earliestOf(cluster, input, signal));
-  if (isDeleted && from === "earliest") return;
-  const why = isDeleted
-    ? 'were deleted. To begin without them, create the consumer with from: "earliest"'
-    : "the group has already read or skipped. To include them, use a new group. To begin without " +
-      'them, create the consumer with from: "latest", which keeps the offsets that the group has';
-  const message = `the states would lack the records of ${partitionName(input)} before offset ${start}, which ${why}`;
-  const details = { topic: input.topic, partition: input.partition };
-  throw new CodedError("INVALID_CONFIG", message, { details });
-}
-
-async function earliestOf(
-  cluster: Cluster,
-  { topic, partition }: TopicPartition,
-  signal: AbortSignal,
-): Promise<number> {
-  const [found] = await listOffsets(cluster, [{ topic, partition, at: "earliest" }], signal);
-  return found?.offset ?? 0;
-}
-
 /** Whether a transform with states has committed any of a group's offsets. */
 async function hasUsedStates(
   cluster: Cluster,
   groupId: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const call = { method: "fetchOffsets", request: { groupId }, signal } as const;
-  const { offsets } = await callCoordinator(cluster, groupId, call);
-  return offsets.some(({ metadata }) => hasBasis(metadata));
+  const offsets = await allOffsets(cluster, groupId, signal);
+  return offsets.some(({ metadata }) => basisIn(metadata) !== undefined);
 }
 
 function commonPartitionCount(

@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { basisIn, basisText, CodedError, present } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
 import type { Origin } from "../core/origin.ts";
@@ -9,7 +9,8 @@ import type { Scope } from "../runtime/scope.ts";
 import type { GroupsInFront } from "./core/groups-in-front.ts";
 import { notesIn, type OffsetNotes } from "./core/offset-notes.ts";
 import type { StateTable } from "./core/state-table.ts";
-import { basisText, GROWN, MOVED, staleStates } from "./core/states-basis.ts";
+import { GROWN, soughtBack, staleStates } from "./core/states-basis.ts";
+import { sumOf, topicIdOf } from "./core/states-verdict.ts";
 import type { DeadlineClock } from "./deadline-clock.ts";
 import type { EncodedOutput } from "./output-encoder.ts";
 import { type LoadedStates, loadCheckedStates } from "./state-loader.ts";
@@ -41,13 +42,15 @@ export class StatePartition {
   readonly partition: number;
   /** That partition of each input topic, once this member has them all. */
   inputs: readonly PartitionPosition[] = [];
-  /** Whether the states depend on the offsets, so that those must not be moved any more. */
+  /** Whether the states depend on the offsets, so that those must not go back any more. */
   hasBegun = false;
   /** As the last commit has stored them. */
   notes: OffsetNotes = notesIn("");
   readonly #context: StatesContext;
   readonly #dropped = new AbortController();
   #loaded: LoadedStates | undefined;
+  /** The sum of the offsets with which the last change was taken. */
+  #changedAt = 0;
 
   constructor(context: StatesContext, partition: number) {
     this.#context = context;
@@ -74,7 +77,7 @@ export class StatePartition {
 
   /**
    * Whether the member has lost the inputs since the load began, so that another may have changed
-   * the states. Throws if it has lost only some, which the range assignor never does.
+   * the states. Throws if it has lost only some, although a member gives them up together.
    */
   isOutdated(): boolean {
     const lost = this.inputs.filter((input) => this.#context.table.get(input) !== input);
@@ -113,22 +116,20 @@ export class StatePartition {
       }
       if (this.#loaded === undefined) await scope.sleep(OUTAGE_PAUSE_MS, signal);
     }
-    this.hasBegun = this.#loaded?.hasBegun === true;
-    this.notes = this.#loaded?.notes ?? this.notes;
-    this.#context.inFront.add(this.notes.after);
+    if (this.#loaded !== undefined) this.#begin(this.#loaded);
   }
 
   drop(): void {
     this.#dropped.abort();
   }
 
-  /** Throws if records were skipped or would be repeated, or if keys have moved. */
+  /** Throws if records would be repeated, or if keys have moved. */
   check(): void {
     const { table, topic } = this.#context;
     const place = { topic, partition: this.partition };
     for (const [at, input] of this.inputs.entries()) {
-      if (input.wasSought && this.hasBegun) throw staleStates(place, MOVED);
-      input.wasSought = false;
+      if (input.wasSoughtBack && this.hasBegun) throw soughtBack(place);
+      input.wasSought = input.wasSoughtBack = false;
       // The push that brings a moved key has the new count, long before the cached metadata does.
       const count = table.partitionCountAt(input);
       if (count > (this.#loaded?.bases[at]?.partitionCount ?? count))
@@ -136,18 +137,40 @@ export class StatePartition {
     }
   }
 
-  /** The metadata with which an input's `passed` offset is committed. */
+  /** The metadata with which an input's `passed` offset is committed, after `takeOutputs`. */
   metadataOf(input: PartitionPosition): string {
     const basis = present(this.#loaded?.bases[this.inputs.indexOf(input)], "a loaded input");
-    return basisText({ ...basis, offset: input.passed });
+    return basisText({ ...basis, offset: input.passed, changedAt: this.#changedAt });
   }
 
   /** The records of the changes up to the inputs' `passed` offsets. */
   takeOutputs(): readonly EncodedOutput[] {
     const { topic, group } = this.#context;
     const place = { topic, partition: this.partition };
-    const offsetSum = this.inputs.reduce((sum, { passed }) => sum + passed, 0);
-    return stateOutputs(place, this.states.takeChanges(), [group, offsetSum]);
+    const changes = this.states.takeChanges();
+    if (changes.length === 0) return [];
+    const { bases, leftOut } = present(this.#loaded, "loaded states");
+    const inputs = this.inputs.map(({ topic: name, passed }, at) => {
+      return { topic: name, topicId: topicIdOf(bases[at]?.input ?? ""), offset: passed };
+    });
+    this.#changedAt = sumOf(inputs) + sumOf(leftOut);
+    return stateOutputs(place, changes, [group, [...inputs, ...leftOut]]);
+  }
+
+  /**
+   * An offset that an operator or a restore has set gets its basis with the next commit, even if no
+   * record passes. Otherwise a bad record at that very offset could never be skipped.
+   */
+  #begin({ hasBegun, changedAt, bases, metadata, notes }: LoadedStates): void {
+    this.notes = notes;
+    this.#context.inFront.add(notes.after);
+    this.hasBegun = hasBegun;
+    this.#changedAt = changedAt;
+    for (const [at, input] of this.inputs.entries()) {
+      const basis = basisIn(metadata[at] ?? "");
+      const isCurrent = basis?.states === bases[at]?.states && basis?.input === bases[at]?.input;
+      input.hasOldMetadata = hasBegun && (!isCurrent || basis?.isReset === true);
+    }
   }
 
   async #awaitInputs(): Promise<void> {

@@ -2,13 +2,16 @@ import { decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
 import { bytesInPlace, type ConsumedRecord } from "../core/consumed-record.ts";
 import type { StateRecord } from "./core/state-table.ts";
+import { type InputPosition, type StatesPosition, sumOf } from "./core/states-verdict.ts";
 import { type KeyUse, type StoredState, valueOf } from "./core/stored-key.ts";
 import type { EncodedOutput } from "./output-encoder.ts";
 
 /** The most that one state takes, with its key and name. */
 export const STATE_BYTES_MAX = 1_000_000;
 /** The last record of each transaction and partition names its writer in this header. */
-export const WRITER_HEADER = "stratalog.states";
+const WRITER_HEADER = "stratalog.states";
+/** That record has the offset of each input in this one. Release 0.11.0 reads only their sum. */
+const OFFSETS_HEADER = "stratalog.offsets";
 /** A state with a deadline: the time of its record, when that was handled, and the duration. */
 const DEADLINE_HEADER = "stratalog.deadline";
 /** With `idleMs`: the time of the key's last record, when that was handled, and the slack. */
@@ -16,8 +19,8 @@ const USE_HEADER = "stratalog.used";
 /** Begins the text of a key that is not UTF-8. No decoded text has a lone surrogate. */
 const BINARY = "\ud800";
 
-/** A group, and the sum of the input offsets that its states include. */
-export type StatesWriter = readonly [group: string, offsetSum: number];
+/** A group, and the offsets up to which its states include each input. */
+export type StatesWriter = readonly [group: string, inputs: readonly InputPosition[]];
 
 /** One text for each key. Undefined for a record without a key. */
 export function keyTextOf(record: ConsumedRecord<unknown, unknown>): string | undefined {
@@ -84,7 +87,7 @@ export function stateOutputs(
     const { key, name, state } = change;
     const shown = key.startsWith(BINARY) ? { base64: key.slice(BINARY.length) } : key;
     const headers = timeHeaders(change);
-    if (index === changes.length - 1) headers.push(headerOf(WRITER_HEADER, JSON.stringify(writer)));
+    if (index === changes.length - 1) headers.push(...writerHeaders(writer));
     return {
       topic,
       partition,
@@ -108,3 +111,21 @@ function timeHeaders({ state, use }: StateRecord): RecordHeader[] {
 }
 
 const headerOf = (key: string, text: string): RecordHeader => ({ key, value: Buffer.from(text) });
+
+/** What the last record of a transaction says about its writer. Undefined for any other record. */
+export function writerIn(
+  record: ConsumedRecord,
+): (StatesPosition & { readonly group: string }) | undefined {
+  const [writer, offsets] = [record.header(WRITER_HEADER), record.header(OFFSETS_HEADER)];
+  if (writer === undefined) return undefined;
+  const [group, offsetSum] = JSON.parse(writer) as [string, number];
+  const inputs = offsets === undefined ? undefined : (JSON.parse(offsets) as InputPosition[]);
+  return { group, offsetSum, inputs };
+}
+
+function writerHeaders([group, inputs]: StatesWriter): readonly RecordHeader[] {
+  return [
+    headerOf(WRITER_HEADER, JSON.stringify([group, sumOf(inputs)])),
+    headerOf(OFFSETS_HEADER, JSON.stringify(inputs)),
+  ];
+}

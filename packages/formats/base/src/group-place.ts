@@ -25,14 +25,3 @@ export function groupPlaceOf({ offset, metadata, fromFirst }: StoredPlace): Grou
 export function nextOffsetAt(place: GroupPlace, start: number): number {
   return place === "first" ? start : place;
 }
-
-/**
- * Begins the metadata of an offset that a transform with states has committed. The origins of the
- * topic of the states and of the input follow it, each of which ends with the topic's id.
- */
-export const STATES_METADATA_PREFIX = "states ";
-
-/** Whether an offset's metadata says that states are computed from a topic, or are stored in it. */
-export function hasStatesOf(metadata: string, topicId: string): boolean {
-  return metadata.startsWith(STATES_METADATA_PREFIX) && metadata.includes(`${topicId} `);
-}

@@ -95,6 +95,7 @@ export {
   encodeUtf8,
 } from "./text.ts";
 export { byteOrderMarkOf, decodeTextFile, isUtf8Text, utf8OfFile } from "./text-file.ts";
+export * from "./states-basis.ts";
 export * from "./time-spans.ts";
 export { holdsToken, withoutTokens } from "./token-text.ts";
 export { boundUnnamedId, newUnnamedId, userOfUnnamed } from "./unnamed-id.ts";

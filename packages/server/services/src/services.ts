@@ -170,7 +170,7 @@ export function createServices(options: ServicesOptions): Services {
     erasures: new ErasureService({ ...options, finder }),
     fetch: new FetchService({ ...options, finder, access, quotas, recodedReads }),
     recodedReads,
-    offsets: new OffsetsService(finder, transactionRights, options),
+    offsets: new OffsetsService(finder, transactionRights, { ...options, access }),
     groups,
     kafkaGroups,
     transactions: new TransactionService({

@@ -14,6 +14,10 @@ export class PartitionPosition implements TopicPartition {
   lastSeek: Seek = { offset: Infinity };
   /** Set when reading has skipped records or gone back, other than to repeat uncommitted ones. */
   wasSought: boolean;
+  /** Set when such a move went back. */
+  wasSoughtBack: boolean;
+  /** Set while the committed offset needs other metadata, and so a commit even without a move. */
+  hasOldMetadata = false;
   #delivered: number;
   #recordsEnd: number;
   #passed: number;
@@ -24,6 +28,7 @@ export class PartitionPosition implements TopicPartition {
     this.partition = partition;
     this.start = offset;
     this.wasSought = committed >= 0 && offset !== committed;
+    this.wasSoughtBack = offset < committed;
     this.#recordsEnd = offset;
     this.#delivered = offset;
     this.#passed = offset;
@@ -95,6 +100,7 @@ export class PartitionPosition implements TopicPartition {
   }
 
   markCommitted(offset: number): void {
+    this.hasOldMetadata = false;
     this.#committed = offset;
   }
 }
@@ -122,9 +128,12 @@ export class Positions {
     return [...this.#positions.values()];
   }
 
-  /** The partitions whose passed offset differs from the committed one. */
+  /** The partitions whose passed offset, or its metadata, differs from the committed one. */
   uncommitted(): readonly PartitionPosition[] {
-    return this.all().filter(({ passed, committed }) => passed !== committed && passed >= 0);
+    return this.all().filter(
+      ({ passed, committed, hasOldMetadata }) =>
+        (passed !== committed || hasOldMetadata) && passed >= 0,
+    );
   }
 }
 

@@ -46,7 +46,7 @@ export const TOMBSTONE_CHECK_LEVEL = 12;
 
 /**
  * From here on a topic stores that it has got partitions while it had records, and brokers ask the
- * coordinators whether a group keeps states of it.
+ * coordinators whether a group keeps states of it or in it.
  */
 export const MOVED_KEYS_LEVEL = 12;
 

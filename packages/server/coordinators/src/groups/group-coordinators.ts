@@ -144,7 +144,7 @@ export class GroupCoordinators implements GroupCoordinator {
     const keepsStates = (group: Group): boolean =>
       [group, ...group.pending]
         .flatMap(offsetFields)
-        .some(({ metadata }) => hasStatesOf(metadata, query.topicId));
+        .some(({ metadata }) => hasStatesOf(metadata, query));
     const leading = this.#host.leading();
     const lists = query.partitions.map(async (partition) => {
       const replica = leading.get(partition);

@@ -11,7 +11,11 @@ const WITH_STATES = declareCall({
   method: "groups.withStates",
   callers: "members",
   request: jsonBody(
-    shape.object({ topicId: shape.text, partitions: shape.list(shape.integer(0)) }),
+    shape.object({
+      topicId: shape.text,
+      isStore: shape.flag,
+      partitions: shape.list(shape.integer(0)),
+    }),
   ),
   answer: jsonBody(shape.object({ groupIds: shape.list(shape.text) })),
 });

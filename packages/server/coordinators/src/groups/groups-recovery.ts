@@ -1,4 +1,4 @@
-import type { TopicId } from "@stratalog/base";
+import { basisAfterRestore, type TopicId } from "@stratalog/base";
 import {
   emptyGroups,
   type Group,
@@ -43,20 +43,31 @@ export const groupsRecovery: CoordinatorRecovery = {
   },
 };
 
-/** The records that set a group's offsets back; none if no offset lies beyond its partition's end. */
+/**
+ * The records that set a group's offsets back to their partitions' ends, and that tell a transform
+ * with states about those ends. None if nothing changes.
+ */
 export function rewound(
   group: Group,
   endOf: (topicId: TopicId, partition: number) => number | undefined,
 ): readonly GroupRecord[] {
   const limitOf = (one: OffsetFields): number => endOf(one.topicId, one.partition) ?? Infinity;
+  const metadataOf = (one: OffsetFields): string => {
+    const end = endOf(one.topicId, one.partition);
+    return (end === undefined ? "" : basisAfterRestore(one.metadata, end)) || one.metadata;
+  };
   const isBeyond = (one: OffsetFields): boolean => one.offset > limitOf(one);
+  const changes = (one: OffsetFields): boolean => isBeyond(one) || metadataOf(one) !== one.metadata;
   const setBack = (one: OffsetFields): OffsetFields => {
     const { leaderEpoch: _epoch, compactedTo: _compactedTo, ...rest } = one;
-    return isBeyond(one) ? { ...rest, offset: limitOf(one) } : one;
+    return {
+      ...(isBeyond(one) ? { ...rest, offset: limitOf(one) } : one),
+      metadata: metadataOf(one),
+    };
   };
-  const offsets = offsetFields(group).filter(isBeyond).map(setBack);
+  const offsets = offsetFields(group).filter(changes).map(setBack);
   const pending = pendingRecordsOf(group);
-  if (offsets.length === 0 && !pending.some((one) => one.offsets.some(isBeyond))) return [];
+  if (offsets.length === 0 && !pending.some((one) => one.offsets.some(changes))) return [];
   const { groupId } = group;
   // A commit displaces pending offsets, so all of them follow it again, in their order.
   return [

@@ -15,11 +15,13 @@ import type {
 import type { Principal } from "../access/principal.ts";
 import type { Call } from "../call.ts";
 import type { DeletionBackups } from "../ports/deletion-backups.ts";
+import { checkStatesKept } from "../topics/check-states-kept.ts";
 import { checkUnprotected, type ProtectionSources } from "../topics/check-unprotected.ts";
 import type { LocalReplica, PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
+import type { StatesSources } from "../topics/groups-with-states.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 
-type DeletionSources = ProtectionSources & { readonly backups: DeletionBackups };
+type DeletionSources = ProtectionSources & StatesSources & { readonly backups: DeletionBackups };
 
 /** A query for one offset of one partition. */
 export interface OffsetQuery extends PartitionName {
@@ -108,28 +110,28 @@ export class OffsetsService {
     const access = { operation: "deleteRecords", principal } as const;
     const checks = new Map<string, Promise<void>>();
     return this.#each(deletions, access, async ({ replica }, { topic, partition, before }) => {
-      const check = checks.getOrInsertComputed(topic, () =>
-        checkUnprotected(this.#sources, topic, "its records cannot be deleted", { timeoutMs }),
-      );
-      await check;
-      // The oldest record of a compacted topic is as current as the newest.
-      if (
-        !this.#finder.hasPolicy(topic, "delete") &&
-        !isImporting(this.#finder.settingsOf(topic))
-      ) {
-        throw new CodedError(
-          "INVALID_REQUEST",
-          `topic ${topic} keeps the last record of each key; set cleanup.policy=compact,delete ` +
-            "to delete records by offset",
-          { details: { topic, cleanupPolicy: "compact" } },
-        );
-      }
+      await checks.getOrInsertComputed(topic, () => this.#checkDeletion(topic, call));
       const prepare = (offset: number): Promise<number> =>
         this.#sources.backups.backUp({ topic, records: { partition, before: offset } }, call);
       return await replica.deleteRecords({ before, timeoutMs, prepare }).catch((error: unknown) => {
         throw this.#inIdWindow(topic, CodedError.from(error)) ?? error;
       });
     });
+  }
+
+  async #checkDeletion(topic: string, call: Call): Promise<void> {
+    await checkUnprotected(this.#sources, topic, "its records cannot be deleted", call);
+    // The oldest record of a compacted topic is as current as the newest.
+    if (!this.#finder.hasPolicy(topic, "delete") && !isImporting(this.#finder.settingsOf(topic))) {
+      throw new CodedError(
+        "INVALID_REQUEST",
+        `topic ${topic} keeps the last record of each key; set cleanup.policy=compact,delete ` +
+          "to delete records by offset",
+        { details: { topic, cleanupPolicy: "compact" } },
+      );
+    }
+    const harm = "deleting records would lose some of them";
+    await checkStatesKept(this.#sources, { name: topic, code: "INVALID_REQUEST", harm }, call);
   }
 
   /** A client would retry the partition's own refusal, and a window may last for days. */

@@ -3,6 +3,8 @@ import type { BrokerId } from "@stratalog/base";
 /** A topic, and the partitions of the groups' topic in which to look for states of it. */
 export interface StatesQuery {
   readonly topicId: string;
+  /** Whether only states count that are stored in the topic, and not those computed from it. */
+  readonly isStore: boolean;
   readonly partitions: readonly number[];
 }
 

@@ -19,9 +19,11 @@ import { ANSWER_SHARE, type Call } from "../call.ts";
 import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
+import type { GroupStates } from "../ports/group-states.ts";
 import type { PartitionContents } from "../ports/partition-contents.ts";
 import { refuseOversizedSchedules } from "../schedules/schedule-request.ts";
 import { acceptedLosses } from "./accepted-losses.ts";
+import { checkStatesKept, harmToStates } from "./check-states-kept.ts";
 import { existingTopic } from "./partition-finder.ts";
 import { topicHasRecords } from "./topic-has-records.ts";
 import type { TopicRefusals } from "./topic-refusals.ts";
@@ -66,6 +68,7 @@ export interface TopicConfigServiceOptions {
   readonly controller: Controller;
   readonly leaders: Leaders;
   readonly contents: PartitionContents;
+  readonly groupStates: GroupStates;
   readonly random: Random;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -204,15 +207,26 @@ export class TopicConfigService {
     );
   }
 
-  /** Refuses a change that would stop a schedule, and returns the settings that readers need. */
+  /** Refuses a change that would stop a schedule or a transform, and returns what readers need. */
   async #protectServices(change: TopicConfigChange, call: Call): Promise<TopicConfigOverrides> {
-    const { metadata, clock } = this.#options;
+    const { metadata, clock, defaults } = this.#options;
     const topic = topicByName(metadata.image, change.name);
     // The controller refuses an unknown topic and a value that is not valid.
     const isValid = Object.entries(change.set).every((each) => !checkTopicSetting(...each));
     if (topic === undefined || !isValid) return {};
     const after = configAfter(topic.config, change);
     refuseOversizedSchedules(topic, after, clock.wallMs());
+    const harm = harmToStates(
+      { ...defaults.config, ...topic.config },
+      { ...defaults.config, ...after },
+    );
+    if (harm !== undefined) {
+      await checkStatesKept(
+        this.#options,
+        { name: topic.name, code: "INVALID_CONFIG", harm },
+        call,
+      );
+    }
     const isNamed = Object.hasOwn(change.set, ACCEPTED_STARTS);
     if (isNamed || change.reset.includes(ACCEPTED_STARTS)) return {};
     return await acceptedLosses(this.#options, topic, after, call.timeoutMs * ANSWER_SHARE);

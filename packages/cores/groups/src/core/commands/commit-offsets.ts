@@ -1,5 +1,6 @@
 import {
   accept,
+  basisAfterReset,
   type Done,
   encodeUtf8,
   type GroupId,
@@ -21,7 +22,12 @@ import {
   OFFSETS_PER_COMMIT_MAX,
   PENDING_WRITERS_MAX,
 } from "../limits.ts";
-import { parsePartitionKey, partitionsByTopic, toPartitionKey } from "../partition-key.ts";
+import {
+  type PartitionKey,
+  parsePartitionKey,
+  partitionsByTopic,
+  toPartitionKey,
+} from "../partition-key.ts";
 import { pendingKeys, writerFields } from "../pending-offsets.ts";
 import { ownsTarget } from "../reconcile.ts";
 import type { GroupRecord, OffsetFields } from "../records.ts";
@@ -104,7 +110,10 @@ export function handleCommitOffsets(
       const place = { topic: one.topic, partition };
       return refuse("UNKNOWN_TOPIC_OR_PARTITION", message, place);
     }
-    const fields = { topicId: topic.topicId, partition, ...one, committedMs: context.nowMs };
+    const { topicId } = topic;
+    const metadata =
+      one.metadata || keptMetadata(group, command, toPartitionKey(topicId, partition));
+    const fields = { topicId, partition, ...one, metadata, committedMs: context.nowMs };
     const isStored = compactedTo !== undefined && context.storesCompactedTo?.() === true;
     resolved.push(isStored ? { ...fields, compactedTo } : fields);
   }
@@ -114,6 +123,19 @@ export function handleCommitOffsets(
     refuseOutdated(group, command, context);
   if (refusal !== undefined) return refusal;
   return accept(recordsOfCommit(group, command, resolved, context.nowMs), {});
+}
+
+/**
+ * What a commit without metadata keeps. A reset keeps the basis of states, so that their transform
+ * can tell skipped records from those that a member has read without the states.
+ */
+function keptMetadata(
+  group: Group | undefined,
+  { member, isClassic, transaction }: CommitOffsets,
+  key: PartitionKey,
+): string {
+  const isReset = member === undefined && isClassic !== true && transaction === undefined;
+  return isReset ? basisAfterReset(group?.offsets.get(key)?.metadata ?? "") : "";
 }
 
 function refuseOutdated(

@@ -1,4 +1,5 @@
 import type { BackedUpGroup, ProgressBackup } from "@stratalog/archive";
+import { basisAfterRestore } from "@stratalog/base";
 import type { FirstInputOf } from "./progress-history.ts";
 import type { RestoredPartitions } from "./restored-partitions.ts";
 import { type Resumed, totalWork, type WorkCounts } from "./resumption.ts";
@@ -111,9 +112,14 @@ export function resumeGroup(
       deletedCount: Math.max(0, Math.min(startOffset, last.offset) - doubtfulFrom),
       lostCount: Math.max(0, last.offset - endOffset),
     });
-    if (chosen !== undefined && (chosen === last || chosen.offset >= startOffset)) return chosen;
+    // States may include records beyond the restored end, whose offsets new records will take.
+    const basis = basisAfterRestore(last.metadata, endOffset);
+    if (chosen !== undefined && (chosen === last || chosen.offset >= startOffset)) {
+      const metadata = basisAfterRestore(chosen.metadata, endOffset) || basis || chosen.metadata;
+      return { ...chosen, metadata };
+    }
     const { leaderEpoch: _, ...rest } = last;
-    return { ...rest, offset, metadata: "" };
+    return { ...rest, offset, metadata: basis };
   });
   const { groupId, assignor, begun } = newest;
   const uncommittedCount = missingOffsets(newest, restored)
