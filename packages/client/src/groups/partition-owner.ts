@@ -57,6 +57,8 @@ export class PartitionOwner {
   readonly #cluster: Cluster;
   readonly #options: PartitionOwnerOptions;
   #settings: ConsumerSettings;
+  /** Whether the same partition of all topics shares states, and so comes and goes as one. */
+  #isTogether = false;
   readonly #scope: Scope;
   readonly #table: PartitionTable;
   /** Closes when the consumer begins to close, which ends every wait of its reader. */
@@ -144,6 +146,7 @@ export class PartitionOwner {
   /** Asks the group to give the same partition of all topics to one member, from now on. */
   assignTogether(): void {
     const assignor = "range";
+    this.#isTogether = true;
     if (this.#settings.assignor === assignor) return;
     this.#settings = { ...this.#settings, assignor };
     this.#member?.session.useAssignor(assignor);
@@ -273,7 +276,7 @@ export class PartitionOwner {
       host: {
         owned: () => this.#table.partitions(),
         idle: () => this.#idlePartitions(),
-        revoke: (partitions) => this.#revoke(partitions),
+        revoke: (partitions) => this.#revoke(this.#withSharing(partitions)),
         assign: (partitions, isWanted) => this.#takeOver(partitions, isWanted),
         onApplied: () => {
           this.hasStarted = true;
@@ -341,6 +344,16 @@ export class PartitionOwner {
     const busy = this.#table.positions().filter(isBusy);
     const numbers = new Set(busy.map(({ partition }) => partition));
     return this.#table.partitions().filter(({ partition }) => !numbers.has(partition));
+  }
+
+  /**
+   * While a deployment adds an input, the members have different topics, and the group may take one
+   * input of a partition away. The others then go too, and are added again without their states.
+   */
+  #withSharing(partitions: readonly TopicPartition[]): readonly TopicPartition[] {
+    if (!this.#isTogether) return partitions;
+    const numbers = new Set(partitions.map(({ partition }) => partition));
+    return this.#table.partitions().filter(({ partition }) => numbers.has(partition));
   }
 
   async #revoke(partitions: readonly TopicPartition[]): Promise<void> {
