@@ -9,7 +9,6 @@ import { Committer } from "./committer.ts";
 import type { ConsumerEvents, RevokeReason } from "./consumer-events.ts";
 import type { AssignedPartition, ConsumerSettings } from "./consumer-options.ts";
 import type { SoughtOffsets } from "./early-seeks.ts";
-import type { ConsumerStatus } from "./consumer-status.ts";
 import { GroupMembership } from "./group-membership.ts";
 import { commitPastHoles } from "./hole-commits.ts";
 import { claimNewTopics } from "./new-group.ts";
@@ -24,7 +23,8 @@ import {
 } from "./start-offsets.ts";
 
 /** What a consumer needs of its transform. */
-interface RunningTransform extends Pick<ConsumerStatus, "waitingFor"> {
+interface RunningTransform {
+  readonly waitingFor?: { readonly group: string; readonly error: Error | undefined } | undefined;
   readonly hasStates: boolean;
   flush(): Promise<void>;
 }
