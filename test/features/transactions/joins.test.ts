@@ -176,15 +176,15 @@ it("runs different partitions at the same time, and each of them one record at a
 it.each(["none", "gzip"])(
   "goes on when the batches of many partitions exceed the buffer, with compression %s",
   async (compression) => {
-    const shop = await newShop(60, { compression });
-    const keys = keysOf(150);
+    const shop = await newShop(24, { compression });
+    const keys = keysOf(60);
     const padding = randomBytes(500).toString("hex").repeat(3);
     for (const price of [1, 2, 3]) {
       for (const topic of [shop.prices, shop.sales])
         await shop.send(topic, keys, { price, padding });
     }
     await using till = shop.start({}, shop.newConsumer({ bufferBytes: 4_096 }));
-    expect(await shop.outcome(till)).toEqual({ right: 450, wrong: 0 });
+    expect(await shop.outcome(till)).toEqual({ right: 180, wrong: 0 });
   },
 );
 

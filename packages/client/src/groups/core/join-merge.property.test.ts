@@ -101,11 +101,11 @@ function backlog(...logs: number[][]): World {
 
 const timesOf = ({ handled }: World): number[] => handled.map(([timeMs]) => timeMs);
 
-it("handles all records in the order of their writing, however late pushes and answers are", () => {
+it("handles records in the order of their writing, however late pushes and answers are", async () => {
   const kinds = ["write", "write", "hole", "push", "push", "answer", "answer", "finish", "restart"];
   const step = fc.tuple(fc.constantFrom(...kinds), fc.nat(5), fc.nat(3));
   const steps = fc.array(step, { maxLength: 120, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 2, max: 3 }), steps, (inputCount, history) => {
       const world = new World(inputCount);
       const written: number[] = [];
