@@ -202,7 +202,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "records",
     planted: PLANTED_IN_RECORDS,
     dependsOn: ["packages", "test/kit", "lab/mutants"],
-    checks: [seeds("all", 40)],
+    checks: [seeds("all", 40), check("partition/src/io/maintenance")],
   },
   {
     name: "blind",

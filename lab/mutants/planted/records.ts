@@ -1,6 +1,6 @@
 import type { Mutant } from "../mutant.ts";
 
-/** Bugs in the paths of writes, reads and retention, which the level `all` must find in few seeds. */
+/** Bugs in the paths of writes, reads and retention. The level `all` finds most in a few seeds. */
 export const PLANTED_IN_RECORDS: readonly Mutant[] = [
   {
     id: "a leader counts its own copy before the fsync",
