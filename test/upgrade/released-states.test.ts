@@ -113,7 +113,8 @@ describe.for(PAIRS)("$name", ({ old, isBrokerOld }) => {
       await log.admin().deleteGroup("trips");
       {
         await using refused = start(log, topics);
-        const { details } = await refused.running.catch((error) => error);
+        const { details, message } = await refused.running.catch((error) => error);
+        expect(message).toContain("If trips was deleted and created again");
         await refused.consumer.close();
         await log.admin().commitOffsets("trips", JSON.parse(details.offsets));
       }

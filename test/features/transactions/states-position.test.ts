@@ -113,7 +113,7 @@ describe("states go on", () => {
       for (const topic of topics) await round(topic);
     }
     await Promise.race([next.running, Promise.all(topics.map(caughtUp))]);
-    expect((await totals.results()).toSorted()).toEqual(
+    expect((await totals.results()).toSorted((a, b) => a - b)).toEqual(
       [1, 2, 3, 4].flatMap((n) => keys.map(() => n)),
     );
   });
@@ -169,7 +169,7 @@ describe("states name the offsets at which they go on", () => {
     await runWithoutStates(totals);
     expect(await follow(await totals.refusal())).toBeGreaterThan(1);
     await totals.run();
-    expect((await totals.results()).toSorted()).toEqual([
+    expect((await totals.results()).toSorted((a, b) => a - b)).toEqual([
       ...keys.map(() => 1),
       ...keys.map(() => 3),
     ]);

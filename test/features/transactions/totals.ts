@@ -61,7 +61,7 @@ export class Totals {
     return error.message;
   }
 
-  results(): Promise<unknown[]> {
+  results(): Promise<number[]> {
     const replay = this.log.replay({ topic: `${this.name}-results` });
     return Array.fromAsync(replay, (record) => record.json());
   }

@@ -98,7 +98,7 @@ async function loadAt(
   if (refused?.kind === "move") {
     if (await hasCommitted(cluster, site, offsets)) return undefined;
     const needed = await neededOffsets(cluster, { ...site, signal: wanted.scope.signal }, verdict);
-    throw movedOffsets(wanted, refused, needed);
+    throw movedOffsets({ ...wanted, position }, refused, needed);
   }
   if (refused?.kind === "unknown") throw unknownPosition(wanted, position);
   if (refused !== undefined) throw lateStart(wanted, refused.input);

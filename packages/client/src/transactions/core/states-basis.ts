@@ -41,7 +41,7 @@ export function soughtBack(place: TopicPartition): CodedError {
 
 /** The error for states that can go on once the group is at `offsets`, of which `move` is one. */
 export function movedOffsets(
-  place: TopicPartition & { readonly group: string },
+  place: TopicPartition & { readonly group: string; readonly position: StatesPosition },
   move: InputMove,
   offsets: readonly NamedOffset[],
 ): CodedError {
@@ -49,8 +49,14 @@ export function movedOffsets(
   const { input, included, offset } = move;
   const commands = offsets.map((each) => resetCommand(group, each));
   const loss = included < offset ? `, without the deleted records from offset ${included} on` : "";
+  // Release 0.11.0 has not stored which topics the states belong to.
+  const doubt =
+    place.position.inputs === undefined && input.basis === undefined
+      ? `. If ${input.topic} was deleted and created again, bring the old one back with ` +
+        "`strata topic restore` instead"
+      : "";
   const text =
-    `${causeOf(move)}. They can go on at offset ${offset} of ${input.topic}/${partition}${loss}. ` +
+    `${causeOf(move)}${doubt}. They can go on at offset ${offset} of ${input.topic}/${partition}${loss}. ` +
     `To do so, stop the group and run \`${commands.join(" && ")}\`. To rebuild them instead, ${REBUILD}`;
   return mismatch(place, text, { offsets: JSON.stringify(offsets) });
 }
