@@ -100,7 +100,7 @@ export async function findFacts(
     position.inputs?.every(({ topic }) => isInput(topic)) ??
     sumOf(inputs.flatMap(({ basis }) => basis ?? [])) >= (position.offsetSum ?? 0);
   // All offsets of a group are many, so they are fetched only if the states have had other inputs.
-  const leftOut = (isComplete ? [] : await allOffsets(cluster, site.group, signal)).flatMap(
+  const leftOut = (isComplete ? [] : await offsetsOfGroup(cluster, site.group, signal)).flatMap(
     ({ topic, ...each }) => {
       const basis = each.partition === partition ? basisIn(each.metadata) : undefined;
       const isOwn = basis !== undefined && idsOf(own).includes(topicIdOf(basis.states));
@@ -112,7 +112,7 @@ export async function findFacts(
 }
 
 /** Every offset that a group has committed. */
-export async function allOffsets(cluster: Cluster, groupId: string, signal: AbortSignal) {
+export async function offsetsOfGroup(cluster: Cluster, groupId: string, signal: AbortSignal) {
   const call = { method: "fetchOffsets", request: { groupId }, signal } as const;
   return (await callCoordinator(cluster, groupId, call)).offsets;
 }

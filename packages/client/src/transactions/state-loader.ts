@@ -18,7 +18,7 @@ import {
 import { type InputPosition, judgeStates, sumOf } from "./core/states-verdict.ts";
 import { neededOffsets } from "./needed-offsets.ts";
 import {
-  allOffsets,
+  offsetsOfGroup,
   committedOffsets,
   findFacts,
   hasCommitted,
@@ -174,7 +174,7 @@ async function hasUsedStates(
   groupId: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const offsets = await allOffsets(cluster, groupId, signal);
+  const offsets = await offsetsOfGroup(cluster, groupId, signal);
   return offsets.some(({ metadata }) => basisIn(metadata) !== undefined);
 }
 
