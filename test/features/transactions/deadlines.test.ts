@@ -51,7 +51,7 @@ async function newRig(partitions = 1) {
       log.producer().send({ topic, key, value, ...more }),
     watch: (options = {}) =>
       start("watch", ["beats"], { states: { topic: "devices" }, ...WATCH, ...options }),
-    /** Passes the records of "raw" on to "beats". */
+    /** A transform without states in front of the watch. */
     relay: () =>
       start("relay", ["raw"], { handler: ({ key, value }) => ({ topic: "beats", key, value }) }),
     silent: () => read("silent").then((texts) => texts.toSorted()),

@@ -50,7 +50,7 @@ export class AttemptStates<State> implements TransformStates<State> {
     this.#check(name);
     const stored = this.#draft.get(name);
     if (stored === undefined) return undefined;
-    return readState(this.#serde, { key: this.#draft.key, name, value: valueOf(stored) });
+    return decodeState(this.#serde, { key: this.#draft.key, name, value: valueOf(stored) });
   }
 
   set(name: string, value: State, options?: SetStateOptions): void {
@@ -84,7 +84,7 @@ export class AttemptStates<State> implements TransformStates<State> {
 }
 
 /** Each call decodes the bytes, so a state reads as it will after a restart. */
-export function readState<State>(
+export function decodeState<State>(
   serde: Serde<State>,
   stored: { readonly key: string; readonly name: string; readonly value: string },
 ): State {

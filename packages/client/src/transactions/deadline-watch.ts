@@ -26,8 +26,9 @@ interface WatchDependencies {
 
 /**
  * Decides when the deadlines of silent keys pass. The clock alone cannot, because a key only looks
- * silent while its records wait in a backlog. So a round notes the time, waits for the transforms in
- * front, and then notes the ends of the inputs. What was due at that time expires behind those ends.
+ * silent while its records wait in a backlog. So a round notes the time, waits for the transforms
+ * in front, and then notes the ends of the inputs. What was due at that time expires once they are
+ * passed.
  */
 export class DeadlineWatch {
   readonly #deps: WatchDependencies;
@@ -75,6 +76,19 @@ export class DeadlineWatch {
     const nowMs = (await scope.race(clock.checkedNowMs(), signal)) ?? -Infinity;
     const due = owned.loaded().filter((own) => nextDueMs(own) <= nowMs && this.#needsHorizon(own));
     if (due.length === 0) return front.end();
+    await this.#noteEnds(due, nowMs, signal).catch((error: unknown) => {
+      scope.check(signal);
+      const text = `states of group ${group} are due to expire, but ${CodedError.from(error).message}`;
+      cluster.waits.note(`deadlines of ${group}`, text);
+    });
+  }
+
+  async #noteEnds(
+    due: readonly StatePartition[],
+    nowMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { context, front } = this.#deps;
     const timeMs = await front.handledUntil(nowMs, signal, {
       dueMs: Math.min(...due.map(nextDueMs)),
       hasDeadlines: due.some(({ states }) => states.schedule.nextDeadlineMs !== undefined),
@@ -83,17 +97,9 @@ export class DeadlineWatch {
     const queries = due.flatMap(({ inputs }) =>
       inputs.map(({ topic, partition }) => ({ topic, partition, at: "latest" as const })),
     );
-    try {
-      const ends = (await listOffsets(cluster, queries, signal)).map(({ offset }) => offset);
-      for (const own of due)
-        this.#horizons.set(own, { timeMs, ends: ends.splice(0, own.inputs.length) });
-    } catch (error) {
-      scope.check(signal);
-      const why = `the ends of its inputs are unknown: ${CodedError.from(error).message}`;
-      cluster.waits.note(
-        `deadlines of ${group}`,
-        `no state of group ${group} expires, because ${why}`,
-      );
+    const ends = (await listOffsets(context.cluster, queries, signal)).map(({ offset }) => offset);
+    for (const own of due) {
+      this.#horizons.set(own, { timeMs, ends: ends.splice(0, own.inputs.length) });
     }
   }
 

@@ -2,7 +2,7 @@ import { CodedError, messageOf } from "@stratalog/base";
 import type { Deserializer, Serde } from "../core/serdes/serde.ts";
 import { serdeFor } from "../core/serdes/per-record.ts";
 import type { HandlerContext } from "../groups/run-options.ts";
-import { AttemptStates, readState, StatefulContext } from "./attempt-states.ts";
+import { AttemptStates, decodeState, StatefulContext } from "./attempt-states.ts";
 import type { KeyDraft } from "./core/key-draft.ts";
 import type { EncodedOutput, OutputEncoder } from "./output-encoder.ts";
 import { keyBytesOf } from "./state-records.ts";
@@ -38,7 +38,7 @@ export class ExpiryCalls {
     const outputs: EncodedOutput[] = [];
     for (const [name, { value, atMs }] of draft.expire(timeMs, dueByMs)) {
       if (onExpiry === undefined) continue;
-      const state = readState(serde, { key: draft.key, name, value });
+      const state = decodeState(serde, { key: draft.key, name, value });
       const expired = { key: this.#decodeKey(draft.key), name, state, timestamp: atMs };
       const states = new AttemptStates(draft, serde);
       let result: unknown;

@@ -42,8 +42,8 @@ interface DueWork {
 }
 
 /**
- * Lets the states of keys expire that get no record, beside the handlers. A key that a record has is
- * left for later, and an expiry does not count if a record takes its key meanwhile.
+ * Lets the states of keys expire that get no record, beside the handlers. A key that a record has
+ * is left for later, and an expiry does not count if a record takes its key meanwhile.
  */
 export class ExpiryRunner {
   readonly #deps: RunnerDependencies;

@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { isAccessError } from "../connection/core/access-errors.ts";
 import type { ConsumerStatus } from "../groups/consumer-status.ts";
-import { describeProgress, type GroupProgress, unreadEnds } from "./group-progress.ts";
+import { describeProgress, type TransformProgress, unreadEnds } from "./group-progress.ts";
 import type { StatesContext } from "./state-partition.ts";
 
 const POLL_MS_MIN = 20;
@@ -27,25 +27,24 @@ export class FrontWait {
 
   /**
    * Resolves with a time up to `nowMs`. All that was written until then, and every expiry that was
-   * due, has reached this transform's inputs. Undefined if that is too early, or cannot be told now.
+   * due, has reached this transform's inputs. Undefined while a group holds them up.
    */
   async handledUntil(nowMs: number, signal: AbortSignal, need: Need): Promise<number | undefined> {
     const { cluster, inFront, group: ownGroup, scope } = this.#context;
-    let group = ownGroup;
+    // Another instance may have met a group whose results have not reached these partitions yet.
+    inFront.add((await describeProgress(cluster, ownGroup, signal))?.after ?? []);
+    const { names } = inFront;
     let untilMs = nowMs;
-    try {
-      // Another instance may have met a group whose results have not reached these partitions yet.
-      inFront.add((await describeProgress(cluster, ownGroup, signal))?.after ?? []);
-      // Nothing tells the order of the groups, but each round takes the records one group further.
-      const { names } = inFront;
-      for (group of names.flatMap(() => names)) {
+    // Nothing tells the order of the groups, but each round takes the records one group further.
+    for (const group of names.flatMap(() => names)) {
+      try {
         untilMs = Math.min(untilMs, await this.#awaitGroup(group, signal, need));
-        if (untilMs < need.dueMs) return this.#noteWait(group, "has deadlines that come first");
+      } catch (thrown) {
+        scope.check(signal);
+        const error = CodedError.from(thrown);
+        return this.#noteWait(group, `cannot be checked: ${error.message}`, error);
       }
-    } catch (thrown) {
-      scope.check(signal);
-      const error = CodedError.from(thrown);
-      return this.#noteWait(group, `cannot be checked: ${error.message}`, error);
+      if (untilMs < need.dueMs) return this.#noteWait(group, "has deadlines that come first");
     }
     this.end();
     return untilMs;
@@ -79,12 +78,13 @@ export class FrontWait {
     group: string,
     signal: AbortSignal,
     { hasDeadlines }: Need,
-  ): Promise<GroupProgress | undefined> {
+  ): Promise<TransformProgress | undefined> {
     const { cluster, inFront } = this.#context;
     try {
       const progress = await describeProgress(cluster, group, signal);
       if (progress === undefined) inFront.delete(group);
-      return progress;
+      if (progress?.hasHiddenTopics !== true) return progress;
+      throw new CodedError("ACCESS_DENIED", "this user lacks describe on a topic that it reads");
     } catch (error) {
       if (hasDeadlines || !isAccessError(CodedError.from(error))) throw error;
       return undefined;

@@ -11,32 +11,30 @@ import { notesIn } from "./core/offset-notes.ts";
 type PartitionEnd = TopicPartition & { readonly offset: number };
 
 /** How far the group of a transform has come. */
-export interface GroupProgress {
+export interface TransformProgress {
   /** Its inputs, without those that its members have given up. */
   readonly topics: readonly string[];
   /** The groups in front of it, if it has states. */
   readonly after: readonly string[];
   /** When its `onExpiry` is due next. */
   readonly nextExpiryMs: number;
+  /** Whether the user may not describe some of its inputs, which are then left out. */
+  readonly hasHiddenTopics: boolean;
   hasPassed(ends: readonly PartitionEnd[]): boolean;
 }
 
-/** Undefined if there is no such group. Rejects with ACCESS_DENIED if some of its inputs are hidden. */
+/** Undefined if there is no such group. */
 export async function describeProgress(
   cluster: Cluster,
   groupId: string,
   signal: AbortSignal,
-): Promise<GroupProgress | undefined> {
+): Promise<TransformProgress | undefined> {
   const call = { method: "describeGroup", request: { groupId }, signal } as const;
   const group = await callCoordinator(cluster, groupId, call).catch((error: unknown) => {
     if (CodedError.from(error).code !== "GROUP_NOT_FOUND") throw error;
   });
   if (group === undefined) return undefined;
-  if (group.hasHiddenTopics) {
-    const message = `this user lacks describe on a topic that group ${groupId} reads`;
-    throw new CodedError("ACCESS_DENIED", message, { details: { group: groupId } });
-  }
-  const { members, offsets } = group;
+  const { members, offsets, hasHiddenTopics } = group;
   const isRead = (topic: string): boolean =>
     members.length === 0 ||
     members.some(
@@ -56,6 +54,7 @@ export async function describeProgress(
     topics,
     after: notes.flatMap(({ after }) => after),
     nextExpiryMs: Math.min(...notes.map(({ nextExpiryMs }) => nextExpiryMs ?? Infinity)),
+    hasHiddenTopics,
     hasPassed: (ends) => ends.every(hasPassed),
   };
 }
@@ -63,7 +62,7 @@ export async function describeProgress(
 /** The present ends of a group's inputs. A group may never commit in a partition without records. */
 export async function unreadEnds(
   cluster: Cluster,
-  { topics }: GroupProgress,
+  { topics }: TransformProgress,
   signal: AbortSignal,
 ): Promise<readonly PartitionEnd[]> {
   const known = await Promise.all(topics.map((topic) => newestTopic(cluster, topic, signal)));

@@ -25,7 +25,7 @@ export function recordTimeMs(
 }
 
 /** Gives the results of one transform their header. */
-export class InputHeaders {
+export class ResultHeaders {
   readonly #inFront: GroupsInFront;
   /** The records of a batch mostly have one time, so their results share one header. */
   #last = { timeMs: Number.NaN, listText: "", headers: [] as readonly RecordHeader[] };

@@ -10,7 +10,7 @@ import { PRODUCER_OPTIONS } from "../produce/producer-options.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { GroupsInFront } from "./core/groups-in-front.ts";
 import type { OnExpiry } from "./expiry-calls.ts";
-import { InputHeaders, recordTimeMs } from "./input-header.ts";
+import { ResultHeaders, recordTimeMs } from "./input-header.ts";
 import { newStates } from "./new-states.ts";
 import { OutputEncoder } from "./output-encoder.ts";
 import { Transform } from "./transform.ts";
@@ -40,7 +40,7 @@ export function newTransform<Key, Value>(
   const { committer, reading } = owner;
   assert(committer !== undefined, "a member of a group has a committer");
   const inFront = new GroupsInFront(committer.groupId);
-  const encoder = new OutputEncoder(producer, new InputHeaders(inFront), Tracer.of(run.cluster));
+  const encoder = new OutputEncoder(producer, new ResultHeaders(inFront), Tracer.of(run.cluster));
   const handler = new TransformHandler(options.handler as RecordHandler<unknown, unknown>, encoder);
   const { key: _key, value: _value, ...sending } = producer;
   const states =

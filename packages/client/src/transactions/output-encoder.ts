@@ -10,7 +10,7 @@ import {
   type RecordEncoding,
 } from "../produce/producer-record.ts";
 import type { Tracer } from "../tracing/tracer.ts";
-import type { InputHeaders } from "./input-header.ts";
+import type { ResultHeaders } from "./input-header.ts";
 
 /** A record to send whose key and value are bytes of its own. */
 export type EncodedOutput = ProducerRecord<Uint8Array, Uint8Array>;
@@ -24,11 +24,11 @@ const NO_OUTPUTS: readonly EncodedOutput[] = [];
 export class OutputEncoder {
   readonly #encoding: RecordEncoding<unknown, unknown>;
   readonly #input = emptyInput();
-  readonly #inputHeaders: InputHeaders;
+  readonly #resultHeaders: ResultHeaders;
   readonly #tracer: Tracer | undefined;
 
-  constructor({ key, value }: ProducerOptions, inputHeaders: InputHeaders, tracer?: Tracer) {
-    this.#inputHeaders = inputHeaders;
+  constructor({ key, value }: ProducerOptions, resultHeaders: ResultHeaders, tracer?: Tracer) {
+    this.#resultHeaders = resultHeaders;
     this.#tracer = tracer;
     this.#encoding = {
       key,
@@ -80,7 +80,7 @@ export class OutputEncoder {
       topic: record.topic,
       key,
       value,
-      headers: this.#inputHeaders.addTo(own, timestampMs ?? timeMs),
+      headers: this.#resultHeaders.addTo(own, timestampMs ?? timeMs),
     };
     if (record.partition !== undefined) output.partition = record.partition;
     if (record.id !== undefined) output.id = record.id;

@@ -12,8 +12,8 @@ export interface LoadListener {
 
 /**
  * The states of the partitions that a transform has. They are loaded when a partition comes, and
- * dropped when it goes or its transaction fails. Invariant: the applied states of a loaded partition
- * are the result of exactly the records before its inputs' `passed` offsets.
+ * dropped when it goes or its transaction fails. Invariant: the applied states of a loaded
+ * partition are the result of exactly the records before its inputs' `passed` offsets.
  */
 export class OwnedStates {
   /** The size of the changes that no transaction has taken. */

@@ -1,4 +1,4 @@
-import { makeRoom } from "@stratalog/base";
+import { encodeUtf8, makeRoom } from "@stratalog/base";
 import { groupsIn } from "./offset-notes.ts";
 
 /** The names must fit into the metadata of an offset. Beyond this size the oldest are forgotten. */
@@ -46,7 +46,7 @@ export class GroupsInFront {
 
   #onChanged(): void {
     for (const oldest of this.#names) {
-      if (Buffer.byteLength(JSON.stringify(this.names)) <= NAMES_BYTES_MAX) break;
+      if (encodeUtf8(JSON.stringify(this.names)).length <= NAMES_BYTES_MAX) break;
       this.#names.delete(oldest);
     }
     this.listText = JSON.stringify([...this.#names, this.#ownGroup]);
