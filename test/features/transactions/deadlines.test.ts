@@ -58,7 +58,7 @@ async function newRig(partitions = 1) {
     stored: async (topic = "devices") => {
       const fold = (_state, record) => record.value ?? undefined;
       const view = await log.materialize({ topic, ...SERDES, fold });
-      return [...view.entries()].map(([key]) => JSON.parse(key).join(".")).toSorted();
+      return [...view.entries()].map(([key]): string => JSON.parse(key).join(".")).toSorted();
     },
   };
 }
@@ -416,6 +416,13 @@ describe("with several inputs", () => {
 });
 
 describe("a good record", () => {
+  it("does not become a dead letter because the program stores a Date", async () => {
+    const { send, watch } = await newRig();
+    await send("beats", "a", 1);
+    const handler = (_record, { states }) => states.set("last", { at: new Date() });
+    await expect(watch({ handler, deadLetter: true }).running).rejects.toThrow('Date in "at"');
+  });
+
   it("does not become a dead letter because its key's state cannot be read", async () => {
     const { send, watch } = await newRig();
     await send("beats", "a", 1);

@@ -1,5 +1,5 @@
 import { CodedError, messageOf } from "@stratalog/base";
-import { encodeField } from "../produce/field-encoding.ts";
+import { type EncodedField, encodeField } from "../produce/field-encoding.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import { type Serde, textReaderOf } from "../core/serdes/serde.ts";
 import type { HandlerContext } from "../groups/run-options.ts";
@@ -55,7 +55,7 @@ export class AttemptStates<State> implements TransformStates<State> {
 
   set(name: string, value: State, options?: SetStateOptions): void {
     this.#check(name);
-    const bytes = encodeField(value, this.#serde, encodeText);
+    const bytes = encodeState(this.#serde, value);
     if (bytes === null) throw misuse("a state cannot be null or undefined: use states.delete");
     if (bytes instanceof Promise) throw notSynchronous(bytes);
     if (bytes.length + 3 * (name.length + this.#draft.key.length) > STATE_BYTES_MAX) {
@@ -80,6 +80,15 @@ export class AttemptStates<State> implements TransformStates<State> {
     if (this.isOver)
       throw misuse("states were used after their handler had ended: await their use");
     if (typeof name !== "string") throw misuse("the name of a state must be a string");
+  }
+}
+
+/** A type that JSON changes is the program's mistake, and would make every record a dead letter. */
+function encodeState<State>(serde: Serde<State>, value: State): EncodedField | string {
+  try {
+    return encodeField(value, serde, encodeText);
+  } catch (error) {
+    throw CodedError.is(error) && error.details["isChangedByJson"] ? excuse(error) : error;
   }
 }
 

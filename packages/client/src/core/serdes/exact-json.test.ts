@@ -16,17 +16,19 @@ it.each([
   [Buffer.from("a"), "a value of type Buffer"],
   [{ url: new URL("a:b") }, 'a value of type URL in "url"'],
   [new Money(), "a value of type Money"],
-  [new Set([1]), "a value of type Set"],
-  [Promise.resolve(), "a value of type Promise"],
   [{ toJSON: () => 1 }, "an object with toJSON"],
   [{ total: () => 1 }, 'a value of type function in "total"'],
   [[undefined], 'a value of type undefined in "0"'],
-  [{ mean: Number.NaN }, 'NaN in "mean"'],
 ])("refuses value %#, which JSON would change", (value, what) => {
   for (const serde of [exact, withExactJson(nonNull(json()))]) {
     expect(() => serde.serialize(value)).toThrow(`${what} would not come back from JSON`);
   }
 });
+
+it.each([[new Set([1])], [Promise.resolve()], [{ mean: Number.NaN }]])(
+  "refuses value %#, which has no JSON",
+  (value) => expect(() => exact.serialize(value)).toThrow("cannot be serialized as JSON"),
+);
 
 it.each([
   [{ list: [1, "é", null, true, {}], missing: undefined }],

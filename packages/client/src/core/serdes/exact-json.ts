@@ -1,16 +1,17 @@
 import { CodedError } from "@stratalog/base";
-import { builtInClassOf, jsonText } from "./json-form.ts";
+import { builtInClassOf, jsonForm } from "./json-form.ts";
 import { isPlain } from "./value-shape.ts";
 
 /** The JSON text of a value. Throws SERDE_FAILED unless `JSON.parse` would return the same value. */
 export function exactJson(value: unknown): string {
-  const text = jsonText(value, "refused");
+  const text = jsonForm(value, "refused");
   const change = findChange(value);
-  if (change === undefined && text !== undefined) return text;
+  if (change === undefined) return text;
   throw new CodedError(
     "SERDE_FAILED",
-    `${change ?? "undefined"} would not come back from JSON as it is: convert it to plain ` +
+    `${change} would not come back from JSON as it is: convert it to plain ` +
       "objects, arrays, strings and numbers, or use a serde that restores it",
+    { details: { isChangedByJson: true } },
   );
 }
 
@@ -19,8 +20,8 @@ export function exactJson(value: unknown): string {
  * JSON.stringify refuses cycles, and an object with `toJSON` is not entered.
  */
 function findChange(value: unknown): string | undefined {
-  if (typeof value === "string" || typeof value === "boolean" || value === null) return undefined;
-  if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
+  if (typeof value === "string" || typeof value === "number") return undefined;
+  if (typeof value === "boolean" || value === null) return undefined;
   if (typeof value !== "object") return `a value of type ${typeof value}`;
   if (typeof (value as { readonly toJSON?: unknown }).toJSON === "function") return describe(value);
   if (Array.isArray(value)) {

@@ -6,7 +6,7 @@ import { CodedError } from "@stratalog/base";
  */
 export function jsonForm(value: unknown, bigints: "as text" | "refused"): string {
   if (isPromiseOrStream(value)) throw noJson("a promise or a stream", "await it");
-  const text = jsonText(value, bigints);
+  const text = stringify(value, bigints);
   if (text === undefined) throw noJson(describe(value));
   // A lost value appears as `{}` or `null`, so a text without either needs no search.
   if (text.includes("{}") || text.includes("null")) {
@@ -16,8 +16,7 @@ export function jsonForm(value: unknown, bigints: "as text" | "refused"): string
   return text;
 }
 
-/** `JSON.stringify`, which fails with SERDE_FAILED. */
-export function jsonText(value: unknown, bigints: "as text" | "refused"): string | undefined {
+function stringify(value: unknown, bigints: "as text" | "refused"): string | undefined {
   try {
     return JSON.stringify(value);
   } catch (error) {
