@@ -358,5 +358,5 @@ function isHeaderList(
 
 /** Whether an object keeps its headers outside its fields, as a Map or a `Headers` does. */
 function hidesHeaders(headers: object): boolean {
-  return Object.keys(headers).length === 0 && hidesContent(headers);
+  return !Array.isArray(headers) && Object.keys(headers).length === 0 && hidesContent(headers);
 }

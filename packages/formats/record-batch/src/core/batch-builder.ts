@@ -1,4 +1,4 @@
-import { assert, encodeUtf8 } from "@stratalog/base";
+import { assert, encodeUtf8, makeRoom } from "@stratalog/base";
 import { crc32c } from "./crc32c.ts";
 import {
   ATTRIBUTES_POSITION,
@@ -65,6 +65,8 @@ const LOOP_COPY_BYTES_MAX = 24;
 const BATCH_BYTES_MAX = 0x7fff_ffff;
 
 const NO_HEADERS: readonly RecordHeader[] = [];
+const KEPT_NAMES = { countMax: 256, bytesMax: 128 };
+const headerNames = new Map<string, Uint8Array>();
 
 /** One uncompressed batch of records, without a producer. */
 export function batchOfRecords(records: readonly RecordInput[]): Uint8Array {
@@ -125,7 +127,7 @@ export class BatchBuilder {
     const timestampDelta = isFirst ? 0 : timestamp - this.#baseTimestamp;
     const { key, value } = record;
     const headers = record.headers ?? NO_HEADERS;
-    const keyNames = headers.length === 0 ? undefined : headers.map((h) => encodeUtf8(h.key));
+    const keyNames = headers.length === 0 ? undefined : headers.map(nameBytesOf);
     // A record's body: one byte of attributes (always 0), timestamp delta, offset delta (the count
     // of earlier records), key, value, headers.
     const bodyBytes =
@@ -235,6 +237,17 @@ function writeField(bytes: Uint8Array, position: number, field: Uint8Array | nul
     for (let index = 0; index < length; index++) bytes[start + index] = field[index] as number;
   }
   return start + length;
+}
+
+/** Most records repeat a few header names, and to encode one costs more than to write the record. */
+function nameBytesOf({ key }: RecordHeader): Uint8Array {
+  let bytes = headerNames.get(key);
+  if (bytes !== undefined) return bytes;
+  bytes = encodeUtf8(key);
+  if (bytes.length > KEPT_NAMES.bytesMax) return bytes;
+  makeRoom(headerNames, KEPT_NAMES.countMax);
+  headerNames.set(key, bytes);
+  return bytes;
 }
 
 function headersBytes(
