@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import { ERASE_HEADER, partitionOfKey } from "@stratalog/record-batch";
 import { bytesInPlace, type ConsumedRecord } from "../core/consumed-record.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
@@ -50,9 +50,11 @@ export class StatefulHandler {
   /** Lets the overdue states of the record's key expire, and calls the handler with the others. */
   attempt(record: AnyRecord, call: HandlerContext): RecordEffects | PromiseLike<RecordEffects> {
     const { context, owned } = this.#deps;
-    const { states, source } = owned.of(record);
-    const key = checkedKeyOf(record, source.partitionCount);
-    const draft = states.draft(key, context.clock.nowMs());
+    const own = owned.of(record);
+    const { states } = own;
+    const draft = states.draft(keyTextOf(record) ?? refuseKeyless(record), context.clock.nowMs());
+    // A key that has states here has passed this check before.
+    if (draft.stored === undefined) checkPlace(record, own.source.partitionCount);
     const timeMs = this.#timeOf(record, draft);
     const effects = draft.mayBeOverdueAt(timeMs)
       ? this.#expireFirst(record, call, draft, timeMs)
@@ -138,17 +140,14 @@ export class StatefulHandler {
   }
 }
 
-/** Throws for a record that can have no states. */
-function checkedKeyOf(record: AnyRecord, partitionCount: number): string {
-  const key = keyTextOf(record);
-  const keyBytes = bytesInPlace(record, "key");
-  if (key === undefined || keyBytes === null) {
-    const place = `${partitionName(record)} at offset ${record.position}`;
-    const message = `the record in ${place} has no key, so it can have no states`;
-    throw new CodedError("INVALID_REQUEST", message);
-  }
-  // A key in two partitions would have two totals, each with a part of its records.
-  const home = partitionOfKey(keyBytes, partitionCount);
+function refuseKeyless(record: AnyRecord): never {
+  const place = `${partitionName(record)} at offset ${record.position}`;
+  const message = `the record in ${place} has no key, so it can have no states`;
+  throw new CodedError("INVALID_REQUEST", message);
+}
+
+/** A key in two partitions would have two totals, each with a part of its records. */
+function checkPlace(record: AnyRecord, partitionCount: number): void {
+  const home = partitionOfKey(present(bytesInPlace(record, "key"), "a key"), partitionCount);
   if (home !== record.partition) throw excuse(misplacedKey(record, home));
-  return key;
 }

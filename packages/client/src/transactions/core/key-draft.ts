@@ -22,7 +22,8 @@ export class KeyDraft {
   changes: StateChanges | undefined;
   /** The time from which a new deadline counts. It never goes back. */
   timeMs: number;
-  readonly #stored: StoredKey | undefined;
+  /** Undefined if the key had no applied states when the attempt began. */
+  readonly stored: StoredKey | undefined;
   /** The latest time at which the key may have been used. */
   #usedMs: number;
   /** The deadlines that `expire` has yet to look at. */
@@ -33,19 +34,19 @@ export class KeyDraft {
     this.handledMs = handledMs;
     this.changes = pending?.changes && new Map(pending.changes);
     this.timeMs = pending?.timeMs ?? stored?.timeMs ?? 0;
-    this.#stored = stored;
+    this.stored = stored;
     const use = pending === undefined ? stored?.use : undefined;
     this.#usedMs = use === undefined ? 0 : use.timeMs + use.slackMs;
   }
 
   get(name: string): StoredState | undefined {
     const changed = this.changes?.get(name);
-    return changed === undefined ? this.#stored?.get(name) : (changed ?? undefined);
+    return changed === undefined ? this.stored?.get(name) : (changed ?? undefined);
   }
 
   /** In ascending order. */
   names(): readonly string[] {
-    const names = new Set([...(this.#stored?.names() ?? []), ...(this.changes?.keys() ?? [])]);
+    const names = new Set([...(this.stored?.names() ?? []), ...(this.changes?.keys() ?? [])]);
     return [...names].filter((name) => this.changes?.get(name) !== null).toSorted();
   }
 
@@ -71,7 +72,7 @@ export class KeyDraft {
 
   /** False if no deadline is at or before this time. It is cheap enough for each record. */
   mayBeOverdueAt(timeMs: number): boolean {
-    const first = this.#stored?.firstDeadline;
+    const first = this.stored?.firstDeadline;
     if (first !== undefined && first.atMs <= timeMs) return true;
     return this.changes !== undefined && this.#changedUpTo(timeMs).length > 0;
   }
@@ -81,7 +82,7 @@ export class KeyDraft {
    * caller may change states in between. Those that are due after `dueByMs` stay.
    */
   *expire(timeMs: number, dueByMs = Infinity): Generator<NamedDeadline, void, void> {
-    const overdue = [...(this.#stored?.deadlinesUpTo(timeMs) ?? []), ...this.#changedUpTo(timeMs)];
+    const overdue = [...(this.stored?.deadlinesUpTo(timeMs) ?? []), ...this.#changedUpTo(timeMs)];
     const ahead = new DueQueue<NamedDeadline>();
     this.#ahead = ahead;
     for (const each of overdue.toSorted(byName)) ahead.add(each[1].atMs, each);
@@ -106,7 +107,7 @@ export class KeyDraft {
   }
 
   #hasDeadline(): boolean {
-    if (this.changes === undefined) return this.#stored?.firstDeadline !== undefined;
+    if (this.changes === undefined) return this.stored?.firstDeadline !== undefined;
     return this.names().some((name) => typeof this.get(name) !== "string");
   }
 

@@ -106,6 +106,33 @@ it("writes only the last change of a state, and no deletion of one that never wa
   expect(rig.table.changedBytes).toBe(0);
 });
 
+it("writes one record for a state that was deleted and set again, and counts its size once", () => {
+  const [rig, direct] = [new Rig(), new Rig()];
+  for (const x of ["1", null, "22", null, "333"]) rig.handle("a", 0, { x });
+  direct.handle("a", 0, { x: "333" });
+  const { sizeBytes, changedBytes } = direct.table;
+  expect(rig.table).toMatchObject({ sizeBytes, changedBytes });
+  expect(rig.table.takeChanges()).toEqual(direct.table.takeChanges());
+  rig.handle("a", 0, { x: null });
+  expect(rig.table.sizeBytes).toBe(0);
+});
+
+it("a draft sees the newest pending one of its key, until that is applied", () => {
+  const table = new StateTable();
+  const seen: string[] = [];
+  const drafts = ["a", "a", "b", "a", "b"].map((key, at) => {
+    const draft = table.draft(key, 0);
+    draft.set("x", `${draft.get("x") ?? ""}${at}`);
+    table.setPending(draft);
+    return draft;
+  });
+  for (const draft of drafts) {
+    table.apply(draft);
+    seen.push(["a", "b"].map((key) => table.draft(key, 0).get("x")).join(" "));
+  }
+  expect(new Set(seen)).toEqual(new Set(["013 24"]));
+});
+
 describe("a deadline", () => {
   it("is moved by a set, and ends with a delete or a set without one", () => {
     const rig = new Rig();

@@ -1,11 +1,14 @@
 import { KeyDraft, type StateChanges } from "./key-draft.ts";
 import { KeySchedule } from "./key-schedule.ts";
+import { PendingDrafts } from "./pending-drafts.ts";
 import { type KeyUse, StoredKey, type StoredState, valueOf } from "./stored-key.ts";
 
 /** A key that is only read is stored again after this share of `idleMs`. */
 const SLACK_SHARE = 1 / 4;
 /** About what a change takes beside its key, name and value. */
 const CHANGE_BYTES = 64;
+/** About what a state takes in memory beside those. */
+const STATE_BYTES = 128;
 
 /** One state as the topic of the states has it. */
 export interface StateRecord {
@@ -39,13 +42,16 @@ export interface DueKey {
 export class StateTable {
   /** The size of the changes that are applied and not taken. */
   changedBytes = 0;
+  /** About what all applied states take in memory. */
+  sizeBytes = 0;
   readonly idle: IdleRule | undefined;
   readonly schedule: KeySchedule;
   readonly #keys = new Map<string, StoredKey>();
-  readonly #pending = new Map<string, KeyDraft>();
+  readonly #pending = new PendingDrafts();
   /** The drafts of attempts that are awaited. A record's takes the place of an expiry's. */
   readonly #running = new Map<string, KeyDraft>();
-  #changed = new Map<string, StateChanges>();
+  /** The keys with changes that are not taken, also those that have no states any more. */
+  #changed = new Map<string, StoredKey>();
 
   constructor(idle?: IdleRule) {
     this.idle = idle;
@@ -55,7 +61,7 @@ export class StateTable {
   /** Takes a record of the topic of the states. */
   load({ key, name, state, use }: StateRecord): void {
     const stored = this.#keys.getOrInsertComputed(key, newKey);
-    stored.set(name, state);
+    this.#store(key, stored, name, state);
     if (state !== null && typeof state !== "string") {
       stored.timeMs = Math.max(stored.timeMs, state.atMs - state.durationMs);
     }
@@ -78,7 +84,7 @@ export class StateTable {
   /** Begins an attempt for an expiry. Undefined if the key is not due, or a record has it. */
   draftIfDue(key: string, dueByMs: number, nowMs: number): DueKey | undefined {
     const stored = this.#keys.get(key);
-    if (stored === undefined || this.#pending.has(key) || this.#running.has(key)) return undefined;
+    if (stored === undefined || this.#pending.get(key) || this.#running.has(key)) return undefined;
     if ((this.schedule.dueMsOf(stored) ?? Infinity) > dueByMs) return undefined;
     const draft = new KeyDraft(key, nowMs, stored);
     const atMs = stored.firstDeadline?.atMs;
@@ -98,7 +104,7 @@ export class StateTable {
 
   setPending(draft: KeyDraft): void {
     if (this.#running.size > 0) this.#running.delete(draft.key);
-    this.#pending.set(draft.key, draft);
+    this.#pending.add(draft);
   }
 
   /** Forgets the changes of records that will be handled again. */
@@ -108,15 +114,15 @@ export class StateTable {
 
   apply(draft: KeyDraft): void {
     const { key, changes } = draft;
-    if (this.#pending.get(key) === draft) this.#pending.delete(key);
-    let stored = this.#keys.get(key);
+    this.#pending.remove(draft);
+    // A key that has lost its last state since the draft began has left the table.
+    let stored = draft.stored?.anyName === undefined ? this.#keys.get(key) : draft.stored;
     if (stored === undefined && changes === undefined) return;
-    if (stored === undefined) this.#keys.set(key, (stored = new StoredKey()));
+    if (stored === undefined) this.#keys.set(key, (stored = this.#changed.get(key) ?? newKey()));
     let outcome: Outcome = "read";
     for (const [name, state] of changes ?? NO_CHANGES) {
       if (state === null && stored.get(name) === undefined) continue;
-      stored.set(name, state);
-      this.#noteChange(key, name, state);
+      this.#change(key, stored, name, state);
       if (outcome !== "set") outcome = state === null ? "deleted" : "set";
     }
     stored.timeMs = draft.timeMs;
@@ -136,9 +142,10 @@ export class StateTable {
   /** The last change of each state since the previous call. */
   takeChanges(): readonly StateRecord[] {
     const records: StateRecord[] = [];
-    for (const [key, changes] of this.#changed) {
-      const use = this.idle && this.#keys.get(key)?.storedUse;
-      for (const [name, state] of changes) records.push({ key, name, state, use });
+    for (const [key, stored] of this.#changed) {
+      for (const name of stored.takeChangedNames()) {
+        records.push({ key, name, state: stored.get(name) ?? null, use: stored.storedUse });
+      }
     }
     this.#changed = new Map();
     this.changedBytes = 0;
@@ -154,14 +161,23 @@ export class StateTable {
     this.#keys.delete(key);
   }
 
-  #noteChange(key: string, name: string, state: StoredState | null): void {
-    let changes = this.#changed.get(key);
-    if (changes === undefined) this.#changed.set(key, (changes = new Map()));
-    const before = changes.get(name);
-    this.changedBytes +=
-      sizeOf(state) +
-      (before === undefined ? CHANGE_BYTES + key.length + name.length : -sizeOf(before));
-    changes.set(name, state);
+  /** Returns by how much the state's value has grown. */
+  #store(key: string, stored: StoredKey, name: string, state: StoredState | null): number {
+    const before = stored.get(name) ?? null;
+    stored.set(name, state);
+    const addedCount = Number(before === null) - Number(state === null);
+    const grownBytes = sizeOf(state) - sizeOf(before);
+    this.sizeBytes += grownBytes + addedCount * (STATE_BYTES + key.length + name.length);
+    return grownBytes;
+  }
+
+  #change(key: string, stored: StoredKey, name: string, state: StoredState | null): void {
+    const grownBytes = this.#store(key, stored, name, state);
+    if (!stored.hasChanges) this.#changed.set(key, stored);
+    const isFirst = stored.noteChange(name);
+    this.changedBytes += isFirst
+      ? CHANGE_BYTES + key.length + name.length + sizeOf(state)
+      : grownBytes;
   }
 
   /**
@@ -177,7 +193,7 @@ export class StateTable {
     const slackMs = Math.ceil(SLACK_SHARE * idleMs);
     stored.storedUse = outcome === "read" ? { timeMs, handledMs, slackMs } : use;
     const name = outcome === "set" ? undefined : stored.anyName;
-    if (name !== undefined) this.#noteChange(key, name, stored.get(name) ?? null);
+    if (name !== undefined) this.#change(key, stored, name, stored.get(name) ?? null);
   }
 }
 

@@ -45,6 +45,12 @@ export class StoredKey {
   #name: string | undefined;
   #state: StoredState = "";
   #others: OtherStates | undefined;
+  /** The names whose changes no transaction has taken. */
+  #changed: string | Set<string> | undefined;
+
+  get hasChanges(): boolean {
+    return this.#changed !== undefined;
+  }
 
   /** The name of any of its states. Undefined if it has none. */
   get anyName(): string | undefined {
@@ -68,6 +74,21 @@ export class StoredKey {
       this.#name = state === null ? undefined : name;
       this.#state = state ?? "";
     } else (this.#others ??= new OtherStates()).set(name, state);
+  }
+
+  /** Returns whether this is the state's first change since `takeChangedNames`. */
+  noteChange(name: string): boolean {
+    const changed = this.#changed;
+    if (changed === name || (typeof changed === "object" && changed.has(name))) return false;
+    if (changed === undefined) this.#changed = name;
+    else this.#changed = typeof changed === "string" ? new Set([changed, name]) : changed.add(name);
+    return true;
+  }
+
+  takeChangedNames(): readonly string[] {
+    const changed = this.#changed ?? [];
+    this.#changed = undefined;
+    return typeof changed === "string" ? [changed] : [...changed];
   }
 
   names(): string[] {
