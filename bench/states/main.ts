@@ -1,6 +1,6 @@
 /**
  * Counting by key with the states of a transform, and loading them, beside Kafka Streams:
- * `npm run bench -- states`. It takes about six minutes, and needs Linux. Kafka Streams needs
+ * `npm run bench -- states`. It takes about seven minutes, and needs Linux. Kafka Streams needs
  * Java 25 and Maven 3.10. bench/README.md has the method.
  *
  *   --sides LIST       stratalog, kafka-streams; by default both
@@ -35,7 +35,7 @@ import { warmUpAll } from "../sides/warm-up.ts";
 import { countingSide, FEW_KEYS, restartingSide, type System } from "./workload.ts";
 
 /** Holds three runs or more, because the noise of a single one keeps a side from being steady. */
-const WARM_PERIOD_SECONDS = 12;
+const WARM_PERIOD_SECONDS = 18;
 /** The part of `--minutes` after which the counting gives way to the restarts. */
 const COUNTING_SHARE = 0.8;
 
@@ -96,8 +96,11 @@ async function startStratalog(): Promise<System> {
   );
   const target = present(targetsOf(cluster, undefined)[0], "Stratalog");
   const program = ["--expose-gc", join(import.meta.dirname, "sdk-load.ts")];
-  const newClient = () => new LoadClient(process.execPath, [...program, ...cluster.addresses]);
-  return { name: "Stratalog", target, client: running.use(newClient()), newClient };
+  const newClient = (...flags: readonly string[]) =>
+    new LoadClient(process.execPath, [...program, ...cluster.addresses, ...flags]);
+  const client = running.use(newClient());
+  const deadlineClient = running.use(newClient("--deadlines"));
+  return { name: "Stratalog", target, client, deadlineClient, newClient };
 }
 
 async function startKafkaStreams(): Promise<System> {

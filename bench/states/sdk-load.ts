@@ -9,8 +9,11 @@ const VALUE = new Uint8Array(100);
 const KEY_PREFIX = "customer-";
 const FILL_RECORDS = 20_000;
 const COMMIT_CHECK_MS = 5;
+/** No deadline passes during a run. */
+const DEADLINE = { expiresInMs: 3_600_000 };
 
-const brokers = process.argv.slice(2);
+const hasDeadlines = process.argv.includes("--deadlines");
+const brokers = process.argv.slice(2).filter((argument) => argument !== "--deadlines");
 const statesTopicOf = (group: string): string => `${group}-states`;
 
 function moment() {
@@ -44,9 +47,12 @@ async function start(group: string, input: string, newCount: number, totalCount:
     states: { topic: statesTopicOf(group), value: json<number>() },
     handler: (_, { states }) => {
       if (handledCount++ === 0) first.resolve(moment());
-      states.set("count", (states.get("count") ?? 0) + 1);
+      const count = (states.get("count") ?? 0) + 1;
+      if (hasDeadlines) states.set("count", count, DEADLINE);
+      else states.set("count", count);
       if (handledCount === newCount) last.resolve();
     },
+    ...(hasDeadlines && { onExpiry: () => [] }),
   });
   const committedCount = async (): Promise<number> => {
     const { offsets } = await client.admin().describeGroup(group);

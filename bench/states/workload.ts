@@ -25,6 +25,8 @@ export interface System {
   readonly target: Target;
   /** The process that is warmed up. */
   readonly client: LoadClient;
+  /** A second such process, which gives every state a deadline. */
+  readonly deadlineClient?: LoadClient;
   readonly newClient: () => LoadClient;
 }
 
@@ -73,11 +75,17 @@ export async function countingSide(
 ): Promise<Side> {
   const input = await Input.create(system, running);
   await input.fill(sizes.events, sizes.keys);
-  return { name: system.name, measure: () => countAll(input, randomUUID()) };
+  const { name, deadlineClient } = system;
+  const measure = async (): Promise<Measured> => ({
+    ...figuresOf("Counting", await countAll(input, randomUUID())),
+    ...(deadlineClient &&
+      figuresOf("Counting with deadlines", await countAll(input, randomUUID(), deadlineClient))),
+  });
+  return { name, measure };
 }
 
-async function countAll(input: Input, group: string): Promise<Measured> {
-  const { client, target } = input.system;
+async function countAll(input: Input, group: string, client = input.system.client) {
+  const { target } = input.system;
   const recordCount = input.eventCount;
   await client.ask("start", group, input.topic, recordCount, recordCount);
   // A busy client answers late, so a meter in this process would miss the first of its CPU time.
@@ -89,7 +97,7 @@ async function countAll(input: Input, group: string): Promise<Measured> {
   });
   await client.ask("stop");
   await input.verify(group);
-  return figuresOf("Counting", { ...cost, clientUs });
+  return { ...cost, clientUs };
 }
 
 /** Stores a few states in one group and many in another. Each run restarts both. */
