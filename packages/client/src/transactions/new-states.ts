@@ -14,7 +14,9 @@ import { type LoadListener, OwnedStates } from "./owned-states.ts";
 import { StateCommits } from "./state-commits.ts";
 import type { StatesContext } from "./state-partition.ts";
 import { StatefulHandler } from "./stateful-handler.ts";
+import { StatesMemory } from "./states-memory.ts";
 import { statesSerde, statesSettings, type TransformStatesOptions } from "./states-options.ts";
+import { prepareStatesTopic } from "./states-preparation.ts";
 import type { TransformHandler } from "./transform-handler.ts";
 
 /** What a transform with states has beside the parts of every transform. */
@@ -25,6 +27,8 @@ export interface StateParts {
   readonly records: StatefulHandler;
   readonly commits: StateCommits;
   readonly front: FrontWait;
+  /** Called before the member joins its group. */
+  prepare(): Promise<void>;
   /** Made once the transform exists, which takes the results of expiries. */
   newWatch(sink: ExpirySink): DeadlineWatch;
 }
@@ -48,7 +52,18 @@ export function newStates(options: TransformStatesOptions, deps: StatesDependenc
   const given = statesSettings(options, consumer, settings);
   const scope = new Scope("consumer", cluster.environment.timers, run.scope);
   const clock = new DeadlineClock(cluster);
-  const context: StatesContext = { ...given, cluster, scope, table, group, inFront, clock, flush };
+  const memory = new StatesMemory(cluster, given.topic);
+  const context: StatesContext = {
+    ...given,
+    cluster,
+    scope,
+    table,
+    group,
+    inFront,
+    clock,
+    memory,
+    flush,
+  };
   const serde = statesSerde(options);
   const owned = new OwnedStates(context, deps);
   const onExpiry = deps.onExpiry && isolateCalls(deps.onExpiry);
@@ -61,6 +76,7 @@ export function newStates(options: TransformStatesOptions, deps: StatesDependenc
     records: new StatefulHandler({ context, owned, serde, handler, expiries }),
     commits: new StateCommits(owned, context, onExpiry !== undefined),
     front,
+    prepare: () => prepareStatesTopic(cluster, context, scope.signal),
     newWatch: (sink) => {
       const { yielder } = run.source;
       const runner = new ExpiryRunner({ context, owned, expiries, sink, settings, yielder });

@@ -4,15 +4,15 @@ import type { PartitionPosition } from "../groups/core/positions.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { StoredIn } from "../produce/core/batch-waiters.ts";
 import type { RecordOutputs } from "./output-buffer.ts";
-import type { EncodedOutput } from "./output-encoder.ts";
 import type { RecordWriter, RunningTransaction } from "./running-transaction.ts";
+import type { StateOutput } from "./state-records.ts";
 
 /** Whether the refusal of a record's output goes back to that record, as its handler's failure. */
 export type Blame = (entry: RecordOutputs, error: CodedError) => boolean;
 
 /** The records of changed states. */
 export interface StateOutputs {
-  readonly outputs: readonly EncodedOutput[];
+  readonly outputs: readonly StateOutput[];
   /** Why the transaction must not commit a record that was stored there. */
   readonly errorOf: (where: StoredIn) => CodedError | undefined;
 }

@@ -32,6 +32,7 @@ export class StateCommits {
   takeOutputs(): StateOutputs {
     const loaded = this.#owned.loaded();
     for (const each of loaded) each.check();
+    this.#context.memory.check();
     this.#owned.changedBytes = 0;
     const { topic } = this.#context;
     const origins = new Map(loaded.map((each) => [each.partition, each.source.states]));

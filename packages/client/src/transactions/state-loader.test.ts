@@ -14,6 +14,7 @@ const WANTED = {
   inputTopics: ["in"],
   inputs: [{ topic: "in", partition: 0 }],
   scope: { signal },
+  memory: { load: (_place, table, read) => read(table) },
 };
 
 vi.mock("../groups/start-offsets.ts");

@@ -25,6 +25,7 @@ import {
   type InputOffset,
 } from "./state-facts.ts";
 import { loadStates } from "./state-reader.ts";
+import type { StatesMemory } from "./states-memory.ts";
 import { openStatesTopic } from "./states-topic.ts";
 
 /** Which states to load. */
@@ -36,6 +37,7 @@ export interface StatesToLoad {
   readonly inputTopics: readonly string[];
   /** Closes when the transform ends. */
   readonly scope: { readonly signal: AbortSignal };
+  readonly memory: StatesMemory;
   readonly partition: number;
   /** That partition of each input topic. */
   readonly inputs: readonly PartitionPosition[];
@@ -90,7 +92,10 @@ async function loadAt(
   const notes = notesIn(offsets.find(({ metadata }) => basisIn(metadata))?.metadata ?? "");
   const sinceMs = notes.idleSinceMs ?? Math.floor(cluster.time.nowMs());
   const table = new StateTable(idleMs === undefined ? undefined : { idleMs, sinceMs });
-  const position = await loadStates(cluster, { group, topic, partition, signal }, table);
+  const place = { group, topic, partition, signal };
+  const position = await wanted.memory.load(place, table, (into) =>
+    loadStates(cluster, place, into),
+  );
   const site = { ...wanted, own, known, signal };
   const starts = inputs.map(({ start }) => start);
   const verdict = judgeStates(await findFacts(cluster, site, { offsets, position, starts }));
@@ -169,7 +174,7 @@ async function followsInput(
 }
 
 /** Whether a transform with states has committed any of a group's offsets. */
-async function hasUsedStates(
+export async function hasUsedStates(
   cluster: Cluster,
   groupId: string,
   signal: AbortSignal,

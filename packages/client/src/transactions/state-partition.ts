@@ -12,9 +12,9 @@ import type { StateTable } from "./core/state-table.ts";
 import { GROWN, soughtBack, staleStates } from "./core/states-basis.ts";
 import { sumOf, topicIdOf } from "./core/states-verdict.ts";
 import type { DeadlineClock } from "./deadline-clock.ts";
-import type { EncodedOutput } from "./output-encoder.ts";
 import { type LoadedStates, loadCheckedStates } from "./state-loader.ts";
-import { stateOutputs } from "./state-records.ts";
+import { type StateOutput, stateOutputs } from "./state-records.ts";
+import type { StatesMemory } from "./states-memory.ts";
 
 const INPUTS_POLL_MS = 50;
 
@@ -29,6 +29,7 @@ export interface StatesContext {
   readonly topic: string;
   readonly idleMs: number | undefined;
   readonly clock: DeadlineClock;
+  readonly memory: StatesMemory;
   readonly inFront: GroupsInFront;
   readonly from: ConsumerSettings["from"];
   /** How long the group may take to give this member the same partition of every input. */
@@ -121,6 +122,7 @@ export class StatePartition {
 
   drop(): void {
     this.#dropped.abort();
+    this.#context.memory.forget(this.partition);
   }
 
   /** Throws if records would be repeated, or if keys have moved. */
@@ -144,7 +146,7 @@ export class StatePartition {
   }
 
   /** The records of the changes up to the inputs' `passed` offsets. */
-  takeOutputs(): readonly EncodedOutput[] {
+  takeOutputs(): readonly StateOutput[] {
     const { topic, group } = this.#context;
     const place = { topic, partition: this.partition };
     const changes = this.states.takeChanges();

@@ -1,10 +1,10 @@
 import { decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
 import { bytesInPlace, type ConsumedRecord } from "../core/consumed-record.ts";
+import type { ProducerRecord } from "../produce/producer-record.ts";
 import type { StateRecord } from "./core/state-table.ts";
 import { type InputPosition, type StatesPosition, sumOf } from "./core/states-verdict.ts";
 import { type KeyUse, type StoredState, valueOf } from "./core/stored-key.ts";
-import type { EncodedOutput } from "./output-encoder.ts";
 
 /** The most that one state takes, with its key and name. */
 export const STATE_BYTES_MAX = 1_000_000;
@@ -21,6 +21,9 @@ const BINARY = "\ud800";
 
 /** A group, and the offsets up to which its states include each input. */
 export type StatesWriter = readonly [group: string, inputs: readonly InputPosition[]];
+
+/** The record that stores a state. */
+export type StateOutput = ProducerRecord<string, Uint8Array>;
 
 /** One text for each key. Undefined for a record without a key. */
 export function keyTextOf(record: ConsumedRecord<unknown, unknown>): string | undefined {
@@ -40,7 +43,9 @@ export function keyBytesOf(key: string): Uint8Array {
 
 /** A state's bytes in the form in which a table keeps them. */
 export function storedValueOf(bytes: Uint8Array): string {
-  const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes);
+  const buffer = Buffer.isBuffer(bytes)
+    ? bytes
+    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   return buffer.toString("latin1");
 }
 
@@ -82,7 +87,7 @@ export function stateOutputs(
   { topic, partition }: { readonly topic: string; readonly partition: number },
   changes: readonly StateRecord[],
   writer: StatesWriter,
-): readonly EncodedOutput[] {
+): readonly StateOutput[] {
   return changes.map((change, index) => {
     const { key, name, state } = change;
     const shown = key.startsWith(BINARY) ? { base64: key.slice(BINARY.length) } : key;
@@ -91,7 +96,7 @@ export function stateOutputs(
     return {
       topic,
       partition,
-      key: Buffer.from(JSON.stringify([shown, name])),
+      key: JSON.stringify([shown, name]),
       value: state === null ? null : Buffer.from(valueOf(state), "latin1"),
       headers,
     };

@@ -188,10 +188,11 @@ export class Transform implements ResultSink, ExpirySink {
 
   /** Runs the handlers to their end, and commits what they have finished. */
   async run(handlers: Handlers): Promise<void> {
-    const { reading, signal, committer } = this.#deps;
+    const { reading, signal, committer, states } = this.#deps;
     this.#handlers = handlers;
     try {
       await this.#cluster.contact(signal);
+      if (states !== undefined) await reading.race(states.prepare(), signal);
       await committer.idle();
       if (this.hasStates) this.#rewindUncommitted();
       // Before the first record, so that a predecessor's transaction does not hold up the start.
