@@ -10,10 +10,12 @@ let gauge: HeapGauge | undefined;
 
 /** The heap, if it is nearly full of objects in use, and `heldBytes` are a good part of them. */
 export function fullHeap(heldBytes: number): FullHeap | undefined {
+  // Deno would ask the user for permission to read the environment.
+  if (!mayCollect()) return undefined;
   try {
     return (gauge ??= newGauge()).check(heldBytes);
   } catch {
-    // A sandbox or another runtime may refuse these calls. V8 then aborts as it would without them.
+    // A sandbox may refuse these calls. V8 then aborts as it would without them.
     return undefined;
   }
 }
@@ -23,7 +25,7 @@ function newGauge(): HeapGauge {
   return new HeapGauge({
     limitBytes: oldLimitOf(getHeapStatistics().heap_size_limit, flags),
     usedBytes,
-    collect: (type) => mayCollect() && collectGarbage(type),
+    collect: collectGarbage,
   });
 }
 

@@ -14,8 +14,8 @@ export interface TransformStatesOptions<State = unknown> {
    */
   readonly topic: string;
   /**
-   * Converts a state to bytes and back, without promises. Default: `json()`, which here refuses what
-   * it would not return as it was, such as a `Date`.
+   * Converts a state to bytes and back, without promises. Default: `json()`, which here refuses
+   * what it would not return as it was, such as a `Date`.
    */
   readonly value?: Serde<State>;
   /**

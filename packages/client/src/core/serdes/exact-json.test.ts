@@ -45,7 +45,7 @@ it("leaves a serde alone that may restore the value", () => {
     json({ "~standard": { version: 1, vendor: "test", validate } }),
     { ...json(), deserialize: (bytes) => toDate(json().deserialize(bytes)) },
   ];
-  for (const { serialize, deserialize } of serdes.map(withExactJson)) {
-    expect(deserialize(Buffer.from(serialize(new Date(7))))).toEqual(new Date(7));
+  for (const serde of serdes.map(withExactJson)) {
+    expect(serde.deserialize(Buffer.from(serde.serialize(new Date(7))))).toEqual(new Date(7));
   }
 });

@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { builtInClassOf, jsonForm } from "./json-form.ts";
 import { isPlain } from "./value-shape.ts";
 
-/** The JSON text of a value. Throws SERDE_FAILED unless `JSON.parse` would return the same value. */
+/** The JSON text of a value. Throws SERDE_FAILED unless `JSON.parse` would return it as it is. */
 export function exactJson(value: unknown): string {
   const text = jsonForm(value, "refused");
   const change = findChange(value);

@@ -72,7 +72,7 @@ const FROM_TEXT = Symbol.for("stratalog.fromText");
 /** On both functions of `json()` without a schema, since a copy may replace either. */
 const PLAIN_JSON = Symbol.for("stratalog.plainJson");
 
-/** Makes `json()` refuse a value that it would not read back as it is. Other serdes stay as they are. */
+/** Makes `json()` refuse a value that it would read back changed. Other serdes are unaffected. */
 export function withExactJson<T>(serde: Serde<T>): Serde<T> {
   const isPlain = (name: keyof Serde<T>): boolean => PLAIN_JSON in Object(serde[name]);
   return isPlain("serialize") && isPlain("deserialize")

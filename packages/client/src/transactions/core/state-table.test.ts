@@ -122,13 +122,13 @@ it("a draft sees the newest pending one of its key, until that is applied", () =
   const seen: string[] = [];
   const drafts = ["a", "a", "b", "a", "b"].map((key, at) => {
     const draft = table.draft(key, 0);
-    draft.set("x", `${draft.get("x") ?? ""}${at}`);
+    draft.set("x", `${valueOf(draft.get("x") ?? "")}${at}`);
     table.setPending(draft);
     return draft;
   });
   for (const draft of drafts) {
     table.apply(draft);
-    seen.push(["a", "b"].map((key) => table.draft(key, 0).get("x")).join(" "));
+    seen.push(["a", "b"].map((key) => valueOf(table.draft(key, 0).get("x")!)).join(" "));
   }
   expect(new Set(seen)).toEqual(new Set(["013 24"]));
 });
