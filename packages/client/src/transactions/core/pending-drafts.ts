@@ -2,7 +2,7 @@ import type { KeyDraft } from "./key-draft.ts";
 
 /**
  * The newest draft of each key that has succeeded and is not applied yet. Most are applied at once,
- * and stay out of the map, which V8 allocates anew whenever it becomes empty.
+ * and stay out of the map, which V8 replaces whenever it becomes empty.
  */
 export class PendingDrafts {
   #newest: KeyDraft | undefined;

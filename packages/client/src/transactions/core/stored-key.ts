@@ -11,8 +11,8 @@ export interface TimedState {
 }
 
 /**
- * A state as a table keeps it. A value is its bytes as a Latin-1 string, which takes far less memory
- * than a buffer, and which no handler can change.
+ * A state as a table keeps it. A value is its bytes as a Latin-1 string, which takes far less
+ * memory than a buffer, and which no handler can change.
  */
 export type StoredState = string | TimedState;
 
