@@ -4,7 +4,7 @@ import { bytesInPlace, type ConsumedRecord } from "../core/consumed-record.ts";
 import type { ProducerRecord } from "../produce/producer-record.ts";
 import type { StateRecord } from "./core/state-table.ts";
 import { type InputPosition, type StatesPosition, sumOf } from "./core/states-verdict.ts";
-import { type KeyUse, type StoredState, valueOf } from "./core/stored-key.ts";
+import { type KeyUse, type KeptState, valueOf } from "./core/stored-key.ts";
 
 /** The most that one state takes, with its key and name. */
 export const STATE_BYTES_MAX = 1_000_000;
@@ -65,7 +65,7 @@ export function stateIn(record: ConsumedRecord): StateRecord | undefined {
   return { key, name, state: withDeadline(storedValueOf(bytes), record), use: useIn(record) };
 }
 
-function withDeadline(value: string, record: ConsumedRecord): StoredState {
+function withDeadline(value: string, record: ConsumedRecord): KeptState {
   const times = timesIn(record, DEADLINE_HEADER);
   if (times === undefined) return value;
   const [timeMs, handledMs, durationMs] = times;

@@ -1,8 +1,8 @@
 import { DueQueue } from "@stratalog/base";
-import type { NamedDeadline, StoredKey, StoredState } from "./stored-key.ts";
+import type { NamedDeadline, StoredKey, KeptState } from "./stored-key.ts";
 
 /** New states of one key, by name. Null deletes a state. */
-export type StateChanges = Map<string, StoredState | null>;
+export type StateChanges = Map<string, KeptState | null>;
 
 /**
  * A state that `onExpiry` always sets again would expire for hours if its key's first record were
@@ -39,7 +39,7 @@ export class KeyDraft {
     this.#usedMs = use === undefined ? 0 : use.timeMs + use.slackMs;
   }
 
-  get(name: string): StoredState | undefined {
+  get(name: string): KeptState | undefined {
     const changed = this.changes?.get(name);
     return changed === undefined ? this.stored?.get(name) : (changed ?? undefined);
   }

@@ -1,7 +1,7 @@
 import { KeyDraft, type StateChanges } from "./key-draft.ts";
 import { KeySchedule } from "./key-schedule.ts";
 import { PendingDrafts } from "./pending-drafts.ts";
-import { type KeyUse, StoredKey, type StoredState, valueOf } from "./stored-key.ts";
+import { type KeyUse, StoredKey, type KeptState, valueOf } from "./stored-key.ts";
 
 /** A key that is only read is stored again after this share of `idleMs`. */
 const SLACK_SHARE = 1 / 4;
@@ -14,7 +14,7 @@ const STATE_BYTES = 128;
 export interface StateRecord {
   readonly key: string;
   readonly name: string;
-  readonly state: StoredState | null;
+  readonly state: KeptState | null;
   /** Only with `idleMs`. */
   readonly use: KeyUse | undefined;
 }
@@ -162,7 +162,7 @@ export class StateTable {
   }
 
   /** Returns by how much the state's value has grown. */
-  #store(key: string, stored: StoredKey, name: string, state: StoredState | null): number {
+  #store(key: string, stored: StoredKey, name: string, state: KeptState | null): number {
     const before = stored.get(name) ?? null;
     stored.set(name, state);
     const addedCount = Number(before === null) - Number(state === null);
@@ -171,7 +171,7 @@ export class StateTable {
     return grownBytes;
   }
 
-  #change(key: string, stored: StoredKey, name: string, state: StoredState | null): void {
+  #change(key: string, stored: StoredKey, name: string, state: KeptState | null): void {
     const grownBytes = this.#store(key, stored, name, state);
     if (!stored.hasChanges) this.#changed.set(key, stored);
     const isFirst = stored.noteChange(name);
@@ -204,7 +204,7 @@ const NO_CHANGES: StateChanges = new Map();
 
 const newKey = (): StoredKey => new StoredKey();
 
-const sizeOf = (state: StoredState | null): number => (state === null ? 0 : valueOf(state).length);
+const sizeOf = (state: KeptState | null): number => (state === null ? 0 : valueOf(state).length);
 
 function covers(stored: KeyUse | undefined, use: KeyUse): boolean {
   if (stored === undefined) return false;

@@ -14,7 +14,7 @@ export interface TimedState {
  * A state as a table keeps it. A value is its bytes as a Latin-1 string, which takes far less
  * memory than a buffer, and which no handler can change.
  */
-export type StoredState = string | TimedState;
+export type KeptState = string | TimedState;
 
 /** A state with a deadline, and its name. */
 export type NamedDeadline = readonly [name: string, state: TimedState];
@@ -29,7 +29,7 @@ export interface KeyUse {
   readonly slackMs: number;
 }
 
-export const valueOf = (state: StoredState): string =>
+export const valueOf = (state: KeptState): string =>
   typeof state === "string" ? state : state.value;
 
 /** The stored states of one key. Most keys have one state, and need no map. */
@@ -43,7 +43,7 @@ export class StoredKey {
   /** Its place among the keys that wait for a deadline. */
   entry: DueEntry<string> | undefined;
   #name: string | undefined;
-  #state: StoredState = "";
+  #state: KeptState = "";
   #others: OtherStates | undefined;
   /** The names whose changes no transaction has taken. */
   #changed: string | Set<string> | undefined;
@@ -64,12 +64,12 @@ export class StoredKey {
     return own === undefined || (other !== undefined && other.atMs < own.atMs) ? other : own;
   }
 
-  get(name: string): StoredState | undefined {
+  get(name: string): KeptState | undefined {
     return name === this.#name ? this.#state : this.#others?.states.get(name);
   }
 
   /** Null deletes the state. */
-  set(name: string, state: StoredState | null): void {
+  set(name: string, state: KeptState | null): void {
     if (name === this.#name || (this.#name === undefined && this.get(name) === undefined)) {
       this.#name = state === null ? undefined : name;
       this.#state = state ?? "";
@@ -107,11 +107,11 @@ export class StoredKey {
 
 /** The further states of a key. Their deadlines are sorted, because a key may have thousands. */
 class OtherStates {
-  readonly states = new Map<string, StoredState>();
+  readonly states = new Map<string, KeptState>();
   deadlines: DueQueue<NamedDeadline> | undefined;
   #entries: Map<string, DueEntry<NamedDeadline>> | undefined;
 
-  set(name: string, state: StoredState | null): void {
+  set(name: string, state: KeptState | null): void {
     const entry = this.#entries?.get(name);
     if (entry !== undefined) this.deadlines?.remove(entry);
     this.#entries?.delete(name);
