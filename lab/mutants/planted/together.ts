@@ -9,6 +9,30 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
     replace: "",
   },
   {
+    id: "states expire during a backlog",
+    path: "packages/client/src/transactions/deadline-watch.ts",
+    find: "?.passed ?? 0) >= end",
+    replace: "?.passed ?? 0) >= 0",
+  },
+  {
+    id: "a deadline does not wait for the backlog of the transform in front",
+    path: "packages/client/src/transactions/front-wait.ts",
+    find: "names.flatMap(() => names)",
+    replace: "names.slice(0, 0)",
+  },
+  {
+    id: "a deadline does not wait for the deadlines of the transform in front",
+    path: "packages/client/src/transactions/front-wait.ts",
+    find: "Infinity : progress.nextExpiryMs",
+    replace: "Infinity : Infinity",
+  },
+  {
+    id: "the inputs of a join take turns in the order of their arrival",
+    path: "packages/client/src/transactions/new-transform.ts",
+    find: "timeMsOf: recordTimeMs",
+    replace: "timeMsOf: (record) => record.position",
+  },
+  {
     id: "a queue holds every record on followers",
     path: "packages/features/queues/src/io/queue-part.ts",
     find: "isLeader && !replication.isLeaderReady",

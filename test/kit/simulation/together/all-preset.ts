@@ -15,6 +15,7 @@ import { slowReaders } from "./inside/slow-readers.ts";
 import { syncedRecords } from "./inside/synced-records.ts";
 import { pairsOf, SharedTopic } from "./shared-topic.ts";
 import { administration } from "./workloads/administration.ts";
+import { DEADLINES_COVERED, deadlines } from "./workloads/deadlines.ts";
 import { emptying } from "./workloads/emptying.ts";
 import { entities } from "./workloads/entities.ts";
 import { erasures } from "./workloads/erasures.ts";
@@ -85,7 +86,7 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
   const roomy = busyPlan(dice);
   const plan = dice.fork("disk bytes").oneIn(5)
     ? withSmallDisks(roomy)
-    : withTotals(withDeletions(roomy, dice.fork("deletions")), dice.fork("totals"));
+    : withStates(withDeletions(roomy, dice.fork("deletions")), dice.fork("totals"));
   if (!plan.topics.some(expiresSoon) || dice.oneIn(3)) return plan;
   const stormMs = plan.stormMs + QUIET_SPELL_MS;
   return { ...plan, stormMs, workloads: [quietSpell, ...plan.workloads] };
@@ -107,8 +108,10 @@ function withDeletions(plan: Plan<SharedTopic>, dice: Dice): Plan<SharedTopic> {
   return { ...plan, workloads: [...drawn, ...plan.workloads] };
 }
 
-function withTotals(plan: Plan<SharedTopic>, dice: Dice): Plan<SharedTopic> {
-  return dice.oneIn(3) ? { ...plan, workloads: [totals, ...plan.workloads] } : plan;
+/** A run has at most one workload with states, because each takes much time. */
+function withStates(plan: Plan<SharedTopic>, dice: Dice): Plan<SharedTopic> {
+  const drawn = dice.oneIn(3) ? [totals] : dice.oneIn(3) ? [deadlines] : [];
+  return { ...plan, workloads: [...drawn, ...plan.workloads] };
 }
 
 function busyPlan(dice: Dice): Plan<SharedTopic> {
@@ -181,6 +184,7 @@ function busyPlan(dice: Dice): Plan<SharedTopic> {
       ...UNDONE_DELETIONS_COVERED,
       ...REUSED_NAME_COVERED,
       ...TOTALS_COVERED,
+      ...DEADLINES_COVERED,
     ],
   };
   // The slow readers come last, because they leave slow reads behind.
