@@ -50,6 +50,7 @@ it("lists the values that are due by a time, and keeps them", () => {
   const queue = new DueQueue<number>();
   const times = Array.from({ length: 100 }, (_, at) => (at * 37) % 100);
   for (const dueMs of times) queue.add(dueMs, dueMs);
-  expect(queue.valuesDueBy(40).toSorted()).toEqual(times.filter((ms) => ms <= 40).toSorted());
+  const sorted = queue.valuesDueBy(40).toSorted((a, b) => a - b);
+  expect(sorted).toEqual(Array.from({ length: 41 }, (_, at) => at));
   expect(queue.size).toBe(100);
 });
