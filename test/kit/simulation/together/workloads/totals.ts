@@ -61,7 +61,7 @@ async function add(process: ClientProcess, topics: readonly string[]): Promise<v
   const { dice } = process.world;
   const log = process.sdk();
   await createTopics(log, topics);
-  const member = { group: "adders", topics, sessionTimeoutMs: 3_000, assignor: "range" } as const;
+  const member = { group: "adders", topics, sessionTimeoutMs: 3_000 } as const;
   const consumer = log.consumer({ ...member, from: "earliest", key: string, value: NUMBER });
   const isByKey = topics.length === 1 && dice.oneIn(2);
   const transforming = consumer.transform({
@@ -102,7 +102,8 @@ async function compare(log: Stratalog, inputs: readonly string[]): Promise<reado
     if (!left.delete(sum.value.input)) late.push(`${sum.value.input} has a result too many`);
     const total = (folded.get(name) ?? 0) + (amount ?? 0);
     if (late.length === 0) deepStrictEqual(sum.value, { ...sum.value, total });
-    if (amount === null) folded.delete(name);
+    // With two inputs, a tombstone removes only what the handler removes.
+    if (amount === null && inputs.length === 1) folded.delete(name);
     else folded.set(name, total);
   }
   if (left.size + late.length > 0) return [...late, `${left.size} amounts are not added up`];
