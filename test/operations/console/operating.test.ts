@@ -252,9 +252,7 @@ describe.skipIf(!canUseBrowser())("the console for an operator", () => {
 
   it("checks 50 groups of many, says so, and checks the others on request", async () => {
     const from = { topics: ["orders.dlq"], to: "earliest" } as const;
-    await Promise.all(
-      Array.from({ length: 60 }, (_, n) => log.admin().resetOffsets(`a-${n}`, from)),
-    );
+    for (let n = 0; n < 60; n++) await log.admin().resetOffsets(`a-${n}`, from);
     await using tab = await open();
     const asked = new Set<string>();
     tab.page.on("request", (request) => {
