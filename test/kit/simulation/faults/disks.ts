@@ -27,13 +27,15 @@ const STALL_MS_MAX = 3_000;
 export class Disks {
   readonly #world: World;
   readonly #outages: Outages;
+  readonly #mayCrash: () => boolean;
   readonly #fullUntilMs = new Map<number, number>();
   readonly #slow = new Set<number>();
   readonly #traps = new Map<number, (call: FileCall) => void>();
 
-  constructor(world: World, outages: Outages) {
+  constructor(world: World, outages: Outages, mayCrash: () => boolean) {
     this.#world = world;
     this.#outages = outages;
+    this.#mayCrash = mayCrash;
     const { onLaunch } = world.cluster;
     world.cluster.onLaunch = (machine, disk) => {
       onLaunch?.(machine, disk);
@@ -55,7 +57,7 @@ export class Disks {
     this.#traps.set(id, ({ operation, path }) => {
       hasBegun ||= operation === first.operation && first.path.test(path);
       if (!hasBegun) return;
-      if (--left === 0) {
+      if (--left === 0 && this.#mayCrash()) {
         coverage.add(`crash in ${work}`);
         if (dice.oneIn(4)) this.#outages.kill(id);
         else this.#outages.crash(id);

@@ -50,7 +50,7 @@ export class Faults implements FaultTools {
     this.world = world;
     this.network = network;
     this.outages = new Outages(world, network);
-    this.disks = new Disks(world, this.outages);
+    this.disks = new Disks(world, this.outages, () => !this.rollback.isPreparing);
     this.loss = new DataLoss(world, plan.damage);
     this.rollback = new RolledBackDisk(world, this.outages, this.loss);
     this.skewsMs = plan.skewsMs ?? [];
