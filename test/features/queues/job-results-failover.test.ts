@@ -45,7 +45,8 @@ test("1,000 callers each get their own result while each broker and a worker are
   onTestFinished(async () => {
     await Promise.all(clients.map((log) => log.close()));
   });
-  const settings = { partitions: 3, lockMs: 5_000, attempts: 100, backoffMs: 0 };
+  // Jobs whose locks expire on a slow machine run one at a time, behind one that is held.
+  const settings = { partitions: 3, lockMs: 60_000, attempts: 100, backoffMs: 0 };
   await clients[0]!.admin().createQueue({ name: "squares", keepResultsMs: 3_600_000, ...settings });
   const queues = clients.map((log) => log.queue({ name: "squares" }));
   const numbers = Array.from({ length: CALLERS }, (_, n) => n);
@@ -66,6 +67,7 @@ test("1,000 callers each get their own result while each broker and a worker are
     await expect.poll(() => answered, PATIENT).toBeGreaterThanOrEqual(id * WAVE);
     await cluster.broker(id).start();
   }
+  await clients[0]!.admin().alterQueue("squares", { lockMs: 5_000 });
   await beginWave(4);
   workers.pop()!.kill("SIGKILL");
   await beginWave(5);
