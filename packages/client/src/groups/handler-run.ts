@@ -43,7 +43,7 @@ export interface HandlerRunOptions<Key, Value> {
   /** What its `send` resolves with is the record's result. */
   readonly deadLetters: DeadLetterSender | undefined;
   readonly results?: ResultSink;
-  /** Handles the same partition of these topics in the order of time, whatever `orderBy` says. */
+  /** The topics to join. Their records run in the order of time, and `orderBy` is ignored. */
   readonly join?: JoinSettings | undefined;
   /** Ends the run. */
   readonly signal: AbortSignal | undefined;
